@@ -9,6 +9,10 @@
 #include "copy/exit_codes.h"
 #include "decant/err.h"
 
+enum copy_exit cli_import(const struct cli_settings *s);
+enum copy_exit cli_clone(const struct cli_settings *s);
+enum copy_exit cli_retry(const struct cli_settings *s);
+enum copy_exit cli_schedule(const struct cli_settings *s);
 enum copy_exit cli_status(const struct cli_settings *s);
 enum copy_exit cli_cache(const struct cli_settings *s);
 enum copy_exit cli_doctor(const struct cli_settings *s);

@@ -35,20 +35,23 @@ static void standard_streams_hold(void)
 
 /* The top-level help. It has to fit a terminal with 24 lines of 80 columns. */
 static const struct dc_manual_row transfers[] = {
+    {"import", "Populate a new PVC from a URL"},
     {"upload", "Populate a PVC from your computer"},
+    {"clone", "Copy a PVC or a VolumeSnapshot to a new PVC"},
     {"download", "Save the contents of a PVC to a local file"},
     {0},
 };
 static const struct dc_manual_row protection[] = {
     {"snapshot, snapshots", "Take a snapshot of a workload; list snapshots"},
     {"restore, undo", "Roll a workload back to a snapshot; revert that"},
-    {"backup", "Run a scheduled backup immediately"},
+    {"schedule, backup", "Set up scheduled backups; run one immediately"},
     {"backups", "List, verify and recover the backups in a bucket"},
     {"hold", "Keep a snapshot or backup beyond its retention"},
     {0},
 };
 static const struct dc_manual_row inspection[] = {
     {"status", "Show what is in progress, waiting or failing"},
+    {"retry", "Retry a PVC that failed to populate"},
     {"cache, images", "List cached volumes; list golden images"},
     {"doctor", "Check the installation, or test a StorageClass"},
     {0},

@@ -17,6 +17,11 @@ static const struct dc_manual_row environment[] = {
 };
 
 static const struct dc_manual_row examples[] = {
+    {"kubectl decant import https://example.org/debian.qcow2 --to disk",
+     "Create a PVC that contains a disk image."},
+    {"kubectl decant upload ./site --to web", "Create a PVC that contains a local directory."},
+    {"kubectl decant clone disk --to disk-2 --dry-run -o yaml",
+     "Print the manifests that copy a PVC."},
     {"kubectl decant status -n shop -w", "Watch the PVCs in a namespace."},
     {"kubectl decant status -n shop -w disk && virtctl start vm",
      "Wait until a PVC is populated. Exits with 9 if that fails."},
@@ -77,7 +82,31 @@ OPTION(timeout, timeout_s, DURATION, "timeout", "DURATION", .max = YEAR_S,
        .help = "Stop waiting after this time, such as 90s or 1h30m, and exit with 8. The "
                "operation continues in the cluster. Default: no limit.");
 
+OPTION(watch_anyway, watch, FLAG, "watch", NULL, .letter = 'w',
+       .help = "Has no effect, because this command waits by default.");
+OPTION(no_wait, no_wait, FLAG, "no-wait", NULL,
+       .help = "Exit as soon as the operation has started.");
+OPTION(dry_run, dry_run, CHOICE, "dry-run", "none|client|server", .implied = "client",
+       .help = "Print the manifests instead of creating the objects. With --dry-run=server, "
+               "the API server also validates them.");
+OPTION(secret, secret, STRING, "secret", "SECRET",
+       .help = "Secret with the credentials for the server.");
+OPTION(ca_config_map, ca_config_map, STRING, "ca-config-map", "CONFIGMAP",
+       .help = "ConfigMap with the CA certificate of the server. Default: the system's CAs.");
+
 /* Snapshots and backups. */
+OPTION(cron, cron, STRING, "cron", "EXPRESSION", .required = true,
+       .help = "When to take snapshots, such as '0 2 * * *' or @daily.");
+OPTION(time_zone, time_zone, STRING, "time-zone", "ZONE",
+       .help = "Time zone of --cron, such as Europe/Berlin. Default: UTC.");
+OPTION(to_bucket, url, STRING, "to", "URL",
+       .help = "Where to store backups: s3://BUCKET/PREFIX for Amazon S3, or "
+               "https://ENDPOINT/BUCKET/PREFIX. Default: only take snapshots.");
+OPTION(key_secret, key_secret, STRING, "key-secret", "SECRET",
+       .help = "Encrypt the backups with the age identity in this Secret.");
+OPTION(keep, keep, U64, "keep", "N", .min = 1, .max = INT32_MAX,
+       .help = "Number of backups to keep, or of snapshots if there is no --to. Default: that "
+               "of the field snapshotsToKeep.");
 OPTION(name, name, STRING, "name", "NAME",
        .help = "Name of the new object. Default: derived from the argument.");
 OPTION(to_workload, target, STRING, "to", "KIND/NAME",
@@ -115,7 +144,8 @@ OPTION(test_ns, proof_ns, STRING, "proof-namespace", "NAMESPACE",
 OPTION(to_claim, claim, STRING, "to", "PVC", .required = true,
        .help = "PVC to populate. It is created if it does not exist.");
 OPTION(size, size, SIZE, "size", "SIZE", .min = 1,
-       .help = "Size of the new PVC, such as 10Gi.");
+       .help = "Size of the new PVC, such as 10Gi. Default: the size of the source PVC, or "
+               "what the data needs, rounded up to whole GiB.");
 OPTION(storage_class, storage_class, STRING, "storage-class", "CLASS",
        .help = "StorageClass of the new PVCs. Default: that of the source volume, or else the "
                "cluster's default.");
@@ -125,8 +155,27 @@ OPTION(volume_mode, volume_mode, CHOICE, "volume-mode", "auto|block|filesystem",
 OPTION(access_mode, access_mode, CHOICE, "access-mode",
        "ReadWriteOnce|ReadWriteMany|ReadOnlyMany|ReadWriteOncePod",
        .help = "Access mode of the new PVC. Default: ReadWriteOnce.");
-OPTION(content, content, CHOICE, "content", "image|archive",
-       .help = "A disk image, or a tar archive to extract. Default: image.");
+OPTION(wait_for_consumer, waits_for_consumer, FLAG, "wait-for-consumer", NULL,
+       .help = "With a WaitForFirstConsumer StorageClass, create the volume only when a pod "
+               "uses the PVC, on that pod's node. Default: start immediately.");
+OPTION(
+    source_ns, source_ns, STRING, "source-namespace", "NAMESPACE",
+    .help =
+        "Namespace of the source, which needs a ReferenceGrant. Default: that of the new PVC.");
+OPTION(checksum, checksum, STRING, "checksum", "ALG:HEX",
+       .help = "Expected checksum of the image or archive, with md5, sha1, sha256 or sha512.");
+OPTION(owner, owner, STRING, "owner", "UID[:GID]",
+       .help = "Numeric owner of the files and of the volume's root directory. Default: as in "
+               "the archive or directory, otherwise root.");
+OPTION(
+    include, include, LIST, "include", "PATTERN",
+    .help =
+        "Copy only the files whose path matches, such as '*.json' or docs/. May be repeated.");
+OPTION(exclude, exclude, LIST, "exclude", "PATTERN",
+       .help = "Skip the files whose path matches. May be repeated.");
+OPTION(content, content, CHOICE, "content", "auto|image|archive|files",
+       .help = "What the source is: a disk image, a tar or zip archive to extract, or files to "
+               "copy unchanged. Default: auto.");
 OPTION(device_nodes, device_nodes, FLAG, "device-nodes", NULL,
        .help = "With --content archive: also create device nodes and FIFOs. Default: reject an "
                "archive that contains any.");
@@ -170,8 +219,11 @@ OPTION(format, format, CHOICE, "format",
 
 #define CLUSTER &kubeconfig, &context, &output
 #define WAITING &watch, &timeout
-#define NEW_PVC &to_claim, &size, &storage_class, &volume_mode, &access_mode
-#define GATEWAY &forward, &gateway_ns, &ca_file, &insecure, &patience, &timeout, &progress
+#define NEW_PVC \
+    &to_claim, &size, &storage_class, &volume_mode, &access_mode, &wait_for_consumer, &dry_run
+#define CONTENT  &content, &owner, &include, &exclude, &device_nodes
+#define STARTING &no_wait, &watch_anyway, &timeout
+#define GATEWAY  &forward, &gateway_ns, &ca_file, &insecure, &patience, &timeout, &progress
 #define WORD(field, text, ...) \
     .offset = offsetof(struct cli_settings, field), .word = {.name = text, __VA_ARGS__}
 #define WORKLOAD              \
@@ -186,10 +238,22 @@ static const struct command {
     struct dc_word word;
     const struct option *options[CLI_OPTS_MAX - 1];
 } commands[] = {
+    {"decant import", "Populate a new PVC from a URL.", cli_import,
+     WORD(url, "URL",
+          .help =
+              "Source: an http://, https://, s3://, gs://, docker://, hf://, nbd:// or nbds:// "
+              "URL. For an S3 store other than Amazon's, use s3+https://ENDPOINT/BUCKET/KEY."),
+     .options = {NEW_PVC, CONTENT, &checksum, &secret, &ca_config_map, STARTING, &ns, CLUSTER}},
+    {"decant clone", "Copy a PVC or a VolumeSnapshot to a new PVC.", cli_clone,
+     WORD(object, "PVC",
+          .help = "PVC to copy, or volumesnapshot/NAME. The copy needs another name or "
+                  "namespace: moving a PVC under its own name is not supported."),
+     .options = {NEW_PVC, &source_ns, STARTING, &ns, CLUSTER}},
     {"decant upload", "Populate a PVC from your computer.", cli_upload,
-     WORD(file, "FILE", .help = "Disk image, block device or archive."),
-     .options = {NEW_PVC, &content, &device_nodes, &upload_checksum, &gateway_url, GATEWAY, &ns,
-                 CLUSTER}},
+     WORD(file, "FILE",
+          .help = "Disk image, block device, archive, directory or ordinary file; or - for "
+                  "standard input, which is buffered in $TMPDIR."),
+     .options = {NEW_PVC, CONTENT, &upload_checksum, &gateway_url, GATEWAY, &ns, CLUSTER}},
     {"decant download", "Save the contents of a PVC to a local file.", cli_download,
      WORD(claim, "PVC",
           .help = "PVC to download. No pod may use it. Unless a VolumeExport with this name "
@@ -198,20 +262,27 @@ static const struct command {
     {"decant status", "Show what is in progress, waiting or failing.", cli_status,
      WORD(claim, "PVC", .optional = true, .help = "Show only this PVC."),
      .options = {&ns, &all_namespaces, &follow, &timeout, CLUSTER}},
+    {"decant retry", "Retry a PVC that failed to populate.", cli_retry,
+     WORD(claim, "PVC", .help = "PVC to retry."), .options = {STARTING, &ns, CLUSTER}},
     {"decant cache", "Show the cached and pre-provisioned volumes of Imports.", cli_cache,
      .options = {&ns, &all_namespaces, CLUSTER}},
     {"decant images", "Show golden images, and whether they are up to date.", cli_images,
      .options = {&ns, &all_namespaces, CLUSTER}},
     {"decant snapshot", "Snapshot all volumes of a workload together.", cli_snapshot, WORKLOAD,
-     .options = {&name, WAITING, &ns, CLUSTER}},
+     .options = {&name, &dry_run, WAITING, &ns, CLUSTER}},
     {"decant snapshots", "Show workload snapshots, and whether they can be restored.",
      cli_snapshots, .options = {&ns, &all_namespaces, CLUSTER}},
     {"decant restore", "Restore a workload and its volumes from a snapshot.", cli_restore,
      WORD(object, "SNAPSHOT", .help = "WorkloadSnapshot to restore from."),
-     .options = {&to_workload, &stop, &storage_class, &undo, &name, WAITING, &ns, CLUSTER}},
+     .options = {&to_workload, &stop, &storage_class, &undo, &name, &dry_run, WAITING, &ns,
+                 CLUSTER}},
     {"decant undo", "Bring back the data that a restore replaced.", cli_undo,
      WORD(object, "RESTORE", .help = "WorkloadRestore to undo."),
-     .options = {&stop, &name, WAITING, &ns, CLUSTER}},
+     .options = {&stop, &name, &dry_run, WAITING, &ns, CLUSTER}},
+    {"decant schedule", "Set up scheduled backups. Requires CSI snapshots.", cli_schedule,
+     WORKLOAD,
+     .options = {&cron, &time_zone, &to_bucket, &secret, &ca_config_map, &key_secret, &keep,
+                 &name, &dry_run, STARTING, &ns, CLUSTER}},
     {"decant backup", "Run a scheduled backup immediately.", cli_backup_now,
      WORD(object, "SCHEDULE", .help = "WorkloadSnapshot with a schedule."),
      .options = {WAITING, &ns, CLUSTER}},

@@ -29,6 +29,15 @@ struct cli_settings {
     bool forward, insecure, device_nodes;
     unsigned format;                                      /* enum cli_format */
     unsigned volume_mode, access_mode, content, progress; /* progress: enum copy_progress */
+
+    unsigned dry_run; /* enum cli_dry_run */
+    bool no_wait, waits_for_consumer;
+    const char *secret, *ca_config_map; /* import, schedule */
+    const char *owner;                  /* import, upload */
+    struct dc_opt_list include, exclude;
+    const char *source_ns;                     /* clone */
+    const char *cron, *time_zone, *key_secret; /* schedule */
+    uint64_t keep;                             /* schedule; 0: not given */
 };
 
 /* These enums follow the order of their options' choices. */
@@ -45,10 +54,16 @@ enum cli_format {
 };
 enum cli_undo { CLI_UNDO_IF_POSSIBLE, CLI_UNDO_REQUIRED, CLI_UNDO_NEVER };
 enum cli_mode { CLI_MODE_AUTO, CLI_MODE_BLOCK, CLI_MODE_FILESYSTEM };
-enum cli_content { CLI_CONTENT_IMAGE, CLI_CONTENT_ARCHIVE };
+enum cli_content {
+    CLI_CONTENT_AUTO,
+    CLI_CONTENT_IMAGE,
+    CLI_CONTENT_ARCHIVE,
+    CLI_CONTENT_FILES
+};
+enum cli_dry_run { CLI_DRY_RUN_NONE, CLI_DRY_RUN_CLIENT, CLI_DRY_RUN_SERVER };
 
 #define CLI_OPTS_MAX 32
-#define CLI_COMMANDS 12
+#define CLI_COMMANDS 16
 
 /* The tables, which point at one another and at the settings: they stay where they are. */
 struct cli_tables {

@@ -10,6 +10,7 @@
 #include "base/text/buf.h"
 #include "base/time/clock.h"
 #include "cli/cluster_session.h"
+#include "cli/manifests.h"
 #include "cli/object_name.h"
 #include "cli/preflight.h"
 #include "cli/text.h"
@@ -181,6 +182,8 @@ static int create_object(struct protection *p, json_t *body, bool *ret_failed,
         return dc_fail(err, DC_NO_MEMORY, 0, "%s", dc_kube_resource(p->kind)->kind);
     (void)snprintf(p->name, sizeof p->name, "%s",
                    dc_json_text_or_empty(owned, "metadata.name"));
+    if (p->settings->dry_run)
+        return cli_print_manifests(&p->session, &(struct cli_manifest){p->kind, owned}, 1, err);
     if (p->session.interrupted)
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
     const enum dc_kube_answer answer = cli_ask_one(&p->session, &create, &object, err);
@@ -206,17 +209,37 @@ static enum copy_exit end_command(struct protection *p, bool failed, const struc
 }
 
 /*
+ * Other roles grant parts of this one. Deleting PVCs is tied to the permission to create
+ * DataVolumes, by deploy/rbac/admission-classes.yaml.
+ */
+static int require_restore_role(struct cli_session *s, const json_t *target, struct dc_err *err)
+{
+    static const enum dc_kube_kind workloads[] = {DC_KUBE_STATEFULSET, DC_KUBE_DEPLOYMENT,
+                                                  DC_KUBE_VIRTUALMACHINE};
+    static const char role[] = "decant-restores";
+
+    for (size_t i = 0; i < DC_LEN(workloads); i++)
+        if (dc_json_text_is(target, "kind", dc_kube_resource(workloads[i])->kind) &&
+            cli_require_role(s, role, "patch", workloads[i], err) != 0)
+            return -1;
+    if (cli_require_role(s, role, "create", DC_KUBE_CLONE, err) != 0)
+        return -1;
+    return cli_require_role(s, role, "create", DC_KUBE_DATAVOLUME, err);
+}
+
+/*
  * These problems would block the restore until somebody fixes them. Without --watch they are
  * only warnings, because a script may create the RoleBinding or the StorageClass next.
  */
-static int check_restore(struct protection *p, struct dc_err *err)
+static int check_restore(struct protection *p, const json_t *target, struct dc_err *err)
 {
     const char *class = p->settings->storage_class;
     struct cli_session *s = &p->session;
 
+    if (p->settings->dry_run)
+        return 0;
     if ((!class || cli_require_class(s, class, err) == 0) &&
-        cli_require_role(s, "decant-restores", "create", DC_KUBE_CLONE, err) == 0 &&
-        cli_require_role(s, "decant-restores", "delete", DC_KUBE_PVC, err) == 0)
+        require_restore_role(s, target, err) == 0)
         return 0;
     if (p->settings->watch || s->interrupted)
         return -1;
@@ -281,7 +304,7 @@ enum copy_exit cli_restore(const struct cli_settings *settings)
 
     if (cli_session_open(&p.session, settings, &err) == 0)
         target = find_target(&p, &err);
-    if (target && check_restore(&p, &err) == 0)
+    if (target && check_restore(&p, target, &err) == 0)
         (void)create_object(&p, cli_restore_make(ns_of(&p), &r, target, dc_clock_wall_ms()),
                             &failed, &err);
     return end_command(&p, failed, &err);
@@ -329,12 +352,12 @@ enum copy_exit cli_undo(const struct cli_settings *settings)
 
     if (cli_session_open(&p.session, settings, &err) == 0)
         snapshot = find_undo(&p, &err);
-    if (snapshot && check_restore(&p, &err) == 0) {
+    dc_autojson json_t *target = snapshot ? cli_restore_target(snapshot) : NULL;
+    if (snapshot && check_restore(&p, target, &err) == 0) {
         const struct cli_restore r = {.name = settings->name,
                                       .snapshot =
                                           dc_json_text_or_empty(snapshot, "metadata.name"),
                                       .stops = settings->stop};
-        dc_autojson json_t *target = cli_restore_target(snapshot);
 
         (void)create_object(&p, cli_restore_make(ns_of(&p), &r, target, dc_clock_wall_ms()),
                             &failed, &err);

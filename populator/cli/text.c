@@ -184,6 +184,11 @@ void cli_use_yaml(void)
     prints_yaml = true;
 }
 
+bool cli_uses_yaml(void)
+{
+    return prints_yaml;
+}
+
 char *cli_format_json(const json_t *value)
 {
     dc_autobuf struct dc_buf yaml = DC_BUF(CLI_PAGE_MAX);

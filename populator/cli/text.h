@@ -54,3 +54,4 @@ int cli_print_json(json_t *value, struct dc_err *err);
 char *cli_format_json(const json_t *value);
 /* Make these two functions produce YAML documents for the rest of the process. */
 void cli_use_yaml(void);
+bool cli_uses_yaml(void);

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/content.c - what the source of an import or upload contains, and the options for files. */
+#include "cli/content.h"
+
+#include <string.h>
+
+#include "base/num.h"
+#include "cli/text.h"
+#include "confine/confine.h"
+
+enum cli_content cli_guess_content(const char *name)
+{
+    if (cli_has_extension(name,
+                          ".tar .tar.gz .tgz .tar.zst .tzst .tar.xz .txz .tar.bz2 .tbz2 .zip"))
+        return CLI_CONTENT_ARCHIVE;
+    if (cli_has_extension(
+            name, ".sql .sql.gz .sql.xz .sql.zst .sqlite .db .rdb .csv .csv.gz .tsv .json "
+                  ".jsonl .yaml .yml .txt .pdf .parquet .gguf .safetensors .onnx .jar .war"))
+        return CLI_CONTENT_FILES;
+    return CLI_CONTENT_IMAGE;
+}
+
+struct probe {
+    bool done;
+    struct dc_source_info *info;
+    struct dc_err err;
+};
+
+static void on_probed(void *arg, const struct dc_source_info *info, const struct dc_err *err)
+{
+    struct probe *p = arg;
+
+    p->done = true;
+    *p->info = *info;
+    p->err = *err;
+}
+
+int cli_probe_source(struct cli_session *s, const struct dc_source_spec *spec,
+                     struct dc_source_info *ret, struct dc_err *err)
+{
+    const struct dc_confine_options sandbox = {.mode = DC_CONFINEMENT_AUTO};
+    struct probe p = {.info = ret};
+    const struct dc_probe_events events = {.done = on_probed, .arg = &p};
+    struct dc_confined *child;
+
+    *ret = (struct dc_source_info){0};
+    if (dc_confined_probe_start(s->loop, &sandbox, spec, &events, NULL, &child, err) != 0)
+        return -1;
+    while (!p.done && !s->interrupted && err->kind == DC_OK)
+        (void)dc_loop_step(s->loop, -1, err);
+    if (!p.done) {
+        dc_confined_cancel(child);
+        return err->kind != DC_OK ? -1 : dc_fail(err, DC_CANCELLED, 0, "interrupted");
+    }
+    *err = p.err;
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+/* "UID:GID", or one number for both. */
+static bool parse_owner(const char *text, uint64_t *ret_uid, uint64_t *ret_gid)
+{
+    const size_t len = strcspn(text, ":");
+    dc_autofree char *uid = strndup(text, len);
+
+    return uid && dc_parse_u64(uid, ret_uid) &&
+           dc_parse_u64(text[len] ? text + len + 1 : uid, ret_gid) && *ret_uid < UINT32_MAX &&
+           *ret_gid < UINT32_MAX;
+}
+
+bool cli_has_file_options(const struct cli_settings *s)
+{
+    return s->owner || s->include.n > 0 || s->exclude.n > 0;
+}
+
+int cli_check_content_options(const struct cli_settings *s, enum cli_content content,
+                              struct dc_err *err)
+{
+    uint64_t uid, gid;
+
+    if (s->owner && !parse_owner(s->owner, &uid, &gid))
+        return dc_fail(err, DC_BAD_INPUT, 0, "--owner: \"%s\" is not numeric, such as 999:999",
+                       s->owner);
+    if (s->device_nodes && content != CLI_CONTENT_ARCHIVE)
+        return dc_fail(err, DC_BAD_INPUT, 0, "--device-nodes is for --content archive");
+    if (content == CLI_CONTENT_IMAGE && cli_has_file_options(s))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--owner, --include and --exclude do not apply to a disk image. If the "
+                       "source is not one, set --content");
+    if ((content == CLI_CONTENT_ARCHIVE || content == CLI_CONTENT_FILES) &&
+        s->volume_mode == CLI_MODE_BLOCK)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "files need a Filesystem volume. Remove --volume-mode block");
+    return 0;
+}
+
+static bool add_patterns(json_t *files, const char *key, const struct dc_opt_list *patterns)
+{
+    for (size_t i = 0; i < patterns->n; i++)
+        if (!dc_json_append(files, key, json_string(patterns->item[i])))
+            return false;
+    return true;
+}
+
+bool cli_add_file_options(const struct cli_settings *s, json_t *spec)
+{
+    uint64_t uid, gid;
+
+    if (!spec || (s->device_nodes && !dc_json_put(spec, "deviceNodes", json_string("create"))))
+        return false;
+    if (!cli_has_file_options(s))
+        return true;
+    json_t *files = dc_json_object_at(spec, "files");
+    if (s->owner &&
+        !(parse_owner(s->owner, &uid, &gid) &&
+          dc_json_put(files, "owner",
+                      json_pack("{sI sI}", "uid", (json_int_t)uid, "gid", (json_int_t)gid))))
+        return false;
+    return add_patterns(files, "include", &s->include) &&
+           add_patterns(files, "exclude", &s->exclude);
+}

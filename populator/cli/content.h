@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/content.h - what the source of an import or upload contains, and the options for files. */
+#pragma once
+#include "cli/cluster_session.h"
+#include "decant/source.h"
+
+/* An archive or an ordinary file, judged by the file extension; otherwise CLI_CONTENT_IMAGE. */
+enum cli_content cli_guess_content(const char *name);
+
+/* Read the header of a source in a sandbox. *ret may be partly set even after a failure. */
+int cli_probe_source(struct cli_session *s, const struct dc_source_spec *spec,
+                     struct dc_source_info *ret, struct dc_err *err);
+
+/* Whether --owner, --include or --exclude is given. */
+bool cli_has_file_options(const struct cli_settings *s);
+/* DC_BAD_INPUT: an option is invalid, or does not apply to this content. */
+int cli_check_content_options(const struct cli_settings *s, enum cli_content content,
+                              struct dc_err *err);
+/* Set spec.files and spec.deviceNodes from the options. Returns false if out of memory. */
+bool cli_add_file_options(const struct cli_settings *s, json_t *spec);
