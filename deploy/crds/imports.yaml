@@ -101,8 +101,8 @@ spec:
                     !has(self.exact) || self.contentType != 'archive' ||
                     !(has(self.exact.format) || has(self.exact.size) || has(self.exact.file))
                   message: with contentType archive, exact has only compression and verify; remove the other fields
-                - rule: "self.contentType == 'files' || !has(self.huggingFace) && !has(self.files)"
-                  message: huggingFace and files go only with contentType files; set it
+                - rule: "self.contentType == 'files' || !has(self.huggingFace) && (!has(self.files) || self.contentType == 'archive' && !has(self.exact))"
+                  message: huggingFace and files go only with contentType files; set it. files also applies to contentType archive without exact
                 - rule: >-
                     self.contentType != 'files' || has(self.folders) || has(self.huggingFace) || has(self.s3) && !has(self.s3.disk) ||
                     has(self.gcs) && !has(self.gcs.disk) || has(self.registry) && !has(self.registry.disk) &&

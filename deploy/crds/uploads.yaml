@@ -37,6 +37,8 @@ spec:
               type: object
               default: {}
               x-kubernetes-validations:
+                - rule: "!has(self.files) || self.contentType == 'archive'"
+                  message: files applies only to archives; set contentType archive
                 - rule: "!has(self.deviceNodes) || self.contentType == 'archive'"
                   message: >-
                     deviceNodes goes only with contentType archive; remove deviceNodes, or set contentType
@@ -51,6 +53,47 @@ spec:
                     optionally compressed, or the only one in a tar, OVA or zip), written to the block
                     device, or to the file disk.img in a Filesystem volume. archive: a tar archive,
                     unpacked into a Filesystem volume.
+                files:
+                  type: object
+                  description: With contentType files, which files are taken, and whose they are.
+                  properties:
+                    include:
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      description: >-
+                        Take only the files whose path matches one of these patterns, such as "*.json" or "onnx/". The
+                        wildcard * matches slashes too. A pattern that matches no file is an error. Default: all files.
+                      items: {type: string, minLength: 1, maxLength: 1024}
+                    exclude:
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      description: Leave out the files whose path matches one of these patterns, also if they are included.
+                      items: {type: string, minLength: 1, maxLength: 1024}
+                    owner:
+                      type: object
+                      description: "Owner of the files, the folders and the top directory of the volume. Default: root."
+                      required: [uid, gid]
+                      properties:
+                        uid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Number of the user.}
+                        gid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Number of the group.}
+                    fileMode:
+                      type: integer
+                      minimum: 1
+                      maximum: 511
+                      description: "Permissions of the files as a number: 288 is 0440. Default: 0644."
+                      x-kubernetes-validations:
+                        - rule: "!(self in [400, 440, 444])"
+                          message: this number is decimal, and would make the files writable; write 0400, 0440 or 0444, with the zero
+                    directoryMode:
+                      type: integer
+                      minimum: 448
+                      maximum: 2047
+                      description: "Permissions of the folders and the top directory as a number: 488 is 0750. Default: 0755 for the folders."
+                      x-kubernetes-validations:
+                        - rule: self % 512 >= 448
+                          message: the owner needs all permissions for directories, as in 0750
                 preallocation:
                   type: boolean
                   description: >-

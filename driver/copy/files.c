@@ -82,6 +82,8 @@ int copy_files_take(const struct copy_settings *s, struct copy_source *src, stru
     struct dc_source_spec *spec = &src->spec;
     const bool hub = dc_source_has(spec, DC_TRAIT_TREE);
 
+    spec->include = s->include.n > 0 ? s->include.item : NULL;
+    spec->exclude = s->exclude.n > 0 ? s->exclude.item : NULL;
     if (!src->has_files)
         return 0;
     if (!dc_source_has(spec, DC_TRAIT_WEB) ||
@@ -93,8 +95,6 @@ int copy_files_take(const struct copy_settings *s, struct copy_source *src, stru
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "--layout " DC_LAYOUT_HUB_CACHE " is for " DC_HUB_SCHEME);
     spec->kind = DC_SOURCE_FILES;
-    spec->include = s->include.n > 0 ? s->include.item : NULL;
-    spec->exclude = s->exclude.n > 0 ? s->exclude.item : NULL;
     spec->layout = s->layout ? DC_LAYOUT_HUB_CACHE : NULL;
     return 0;
 }

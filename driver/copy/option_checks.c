@@ -18,6 +18,7 @@ enum {
     IMAGE_FILE = 1 << 8,
     NBD = 1 << 9,
     FILES = 1 << 10,
+    IMAGE = 1 << 11,
     NOT_IMAGE = LOCAL | STREAM | BLANK | WEB | NBD,
     NOT_REMOTE = LOCAL | STREAM | BLANK | IMAGE_FILE,
     NOT_HTTP = NOT_REMOTE | NBD,
@@ -32,6 +33,7 @@ static const struct {
     const char *is;
 } traits[] = {
     {FILES, true, "is a tree of files"},
+    {IMAGE, true, "is read as a disk image"},
     {ARCHIVE, false, "is a directory, for --content archive"},
     {REGISTRY, true, "is an image in a registry"},
     {IMAGE_FILE, true, "is a file"},
@@ -89,12 +91,12 @@ static const struct {
     {"engine", FILES | ARCHIVE, FOR_IMAGES},
     {"device-nodes", FILES | DEVICE | REGULAR, FOR_ARCHIVES},
     {"outside-links", FILES | DEVICE | REGULAR, FOR_ARCHIVES},
-    {"include", NOT_FILES, FOR_FILES},
-    {"exclude", NOT_FILES, FOR_FILES},
+    {"include", IMAGE, FOR_FILES " or archive"},
+    {"exclude", IMAGE, FOR_FILES " or archive"},
     {"layout", NOT_FILES, FOR_FILES},
-    {"owner", NOT_FILES, FOR_FILES},
-    {"file-mode", NOT_FILES, FOR_FILES},
-    {"directory-mode", NOT_FILES, FOR_FILES},
+    {"owner", IMAGE, FOR_FILES " or archive"},
+    {"file-mode", IMAGE, FOR_FILES " or archive"},
+    {"directory-mode", IMAGE, FOR_FILES " or archive"},
 };
 
 static const struct {
@@ -127,7 +129,8 @@ static unsigned traits_of(const struct copy_source *source, const struct copy_ta
 
     if (dc_source_has(&source->spec, DC_TRAIT_TREE))
         return FILES;
-    return classify_source(&source->spec) | (target ? of_target[target->kind] : 0);
+    return classify_source(&source->spec) | (target ? of_target[target->kind] : 0) |
+           (target && target->kind == DC_TARGET_DIRECTORY ? 0 : IMAGE);
 }
 
 /* clash: of what the option does not go with, what is there. */

@@ -467,23 +467,25 @@ static struct dc_opt *opts_files(struct dc_opt *o, struct copy_settings *s)
                            .help = "For hf://: the files at the top of TARGET, or in the "
                                    "folders in which programs look "
                                    "for them if HF_HUB_CACHE is TARGET. Default: plain."};
+    *o++ =
+        (struct dc_opt){.name = "owner",
+                        .kind = DC_OPT_STRING,
+                        .value = &s->owner,
+                        .arg = "UID[:GID]",
+                        .help = "Owner of the files and folders that are copied, as numbers. "
+                                "Default: you, or for root the owners in an archive."};
     *o++ = (struct dc_opt){
-        .name = "owner",
+        .name = "file-mode",
         .kind = DC_OPT_STRING,
-        .value = &s->owner,
-        .arg = "UID[:GID]",
-        .help = "Owner of the files and folders that are copied, as numbers. Default: you."};
-    *o++ = (struct dc_opt){.name = "file-mode",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->file_mode,
-                           .arg = "MODE",
-                           .help = "Permissions of those files, in octal. Default: 0644."};
-    *o++ = (struct dc_opt){
-        .name = "directory-mode",
-        .kind = DC_OPT_STRING,
-        .value = &s->directory_mode,
+        .value = &s->file_mode,
         .arg = "MODE",
-        .help = "Permissions of those folders, in octal; the owner needs all. Default: 0755."};
+        .help = "Permissions of those files, in octal. Default: as in an archive, else 0644."};
+    *o++ = (struct dc_opt){.name = "directory-mode",
+                           .kind = DC_OPT_STRING,
+                           .value = &s->directory_mode,
+                           .arg = "MODE",
+                           .help = "Permissions of those folders, in octal; the owner needs "
+                                   "all. Default: as in an archive, else 0755."};
     return opts_choice_of_files(o, s);
 }
 

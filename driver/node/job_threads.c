@@ -127,7 +127,7 @@ static void estimate_memory(struct dc_agent *agent, struct dc_job *job,
     struct dc_table *t = agent->table;
 
     dc_monitor_lock(&t->monitor);
-    if (req->msg->source->files)
+    if (req->msg->source->files && !unpacks)
         dc_hold_init(&job->memory, &t->memory, FILL_BYTES + FILES_BYTES, 0);
     else
         dc_hold_init(&job->memory, &t->memory, FILL_BYTES + (unpacks ? ARCHIVE_BYTES : 0),

@@ -235,21 +235,22 @@ static const char *const *take_list(const char *const *items, size_t n, const ch
 }
 
 /* The patterns go into one block with the headers, which takes the place of *lists. */
-static int take_files(const Decant__V1alpha1__Source *msg, struct dc_source_spec *spec,
-                      const char ***lists, struct dc_err *err)
+static int take_files(const Decant__V1alpha1__Source *msg, bool archive,
+                      struct dc_source_spec *spec, const char ***lists, struct dc_err *err)
 {
     const Decant__V1alpha1__Files *files = msg->files;
     const size_t n_headers = spec->headers ? msg->http->n_headers : 0;
     dc_autofree const char **headers = dc_steal(*lists);
 
-    if (!dc_source_has(spec, DC_TRAIT_WEB))
+    if (!archive && !dc_source_has(spec, DC_TRAIT_WEB))
         return dc_fail(err, DC_BAD_INPUT, 0, "source.files: expected http or registry with it");
     const char **next =
         calloc(n_headers + files->n_include + files->n_exclude + 3, sizeof *next);
     if (!next)
         return dc_fail(err, DC_NO_MEMORY, 0, "patterns");
     *lists = next;
-    spec->kind = DC_SOURCE_FILES;
+    if (!archive)
+        spec->kind = DC_SOURCE_FILES;
     spec->headers = take_list(headers, n_headers, &next);
     spec->include = take_list((const char *const *)files->include, files->n_include, &next);
     spec->exclude = take_list((const char *const *)files->exclude, files->n_exclude, &next);
@@ -306,9 +307,12 @@ int dc_request_source(const Decant__V1alpha1__Source *msg, Decant__V1alpha1__Con
         return dc_fail(
             err, DC_BAD_INPUT, 0,
             "source.exact: expected it with EXACT_DISK and EXACT_ARCHIVE, and only then");
-    if (is_files != (msg && msg->files))
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "source.files: expected it with FILES, and only then");
+    const bool has_overrides =
+        archive && !is_exact && msg && msg->files && msg->files->n_folders == 0;
+    if (!has_overrides && is_files != (msg && msg->files))
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "source.files: required with FILES, optional with ARCHIVE, and invalid otherwise");
     if (is_files && msg->files->n_folders > 0)
         return folders_source(msg, ret, ret_headers, err);
     if ((exact && check_exact(msg, archive, err) != 0) ||
@@ -318,7 +322,7 @@ int dc_request_source(const Decant__V1alpha1__Source *msg, Decant__V1alpha1__Con
         take_connection(msg->connection, ret);
     if (exact && strcmp(exact->format, "raw") == 0)
         ret->compression = exact->compression;
-    return is_files ? take_files(msg, ret, ret_headers, err) : 0;
+    return is_files || has_overrides ? take_files(msg, archive, ret, ret_headers, err) : 0;
 }
 
 /* --- Checks of a fill --- */

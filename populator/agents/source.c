@@ -505,7 +505,8 @@ static void files_message(const json_t *spec, struct dc_source_message *m)
 {
     const json_t *files = json_object_get(spec, "files");
 
-    m->content = DECANT__V1ALPHA1__CONTENT_TYPE__FILES;
+    if (has_files(spec))
+        m->content = DECANT__V1ALPHA1__CONTENT_TYPE__FILES;
     decant__v1alpha1__files__init(&m->files);
     m->source.files = &m->files;
     m->files.include = m->include;
@@ -540,7 +541,7 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
     m->device_nodes = dc_json_text_is(spec, "deviceNodes", "create");
     if (json_object_get(spec, "exact"))
         exact_message(json_object_get(spec, "exact"), m);
-    if (has_files(spec))
+    if (has_files(spec) || (dc_source_is_tree(spec) && json_object_get(spec, "files")))
         files_message(spec, m);
     if (!source) /* folders, or a source that the caller sets; agents refuse a message without one */
         return;

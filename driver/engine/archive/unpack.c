@@ -14,6 +14,7 @@
 #include "archive/entry_path.h"
 #include "archive/file_readback.h"
 #include "archive/meta.h"
+#include "archive/overrides.h"
 #include "base/advice.h"
 #include "base/num.h"
 #include "base/system/files.h"
@@ -39,6 +40,7 @@ struct unpack {
     struct unpack_counts *counts;
     struct archive *reader;
     struct deferred_dirs deferred;
+    struct overrides overrides;
     struct file_readback *readback; /* NULL: nothing is read back */
     uint64_t entries_made; /* a layer may have many more, which are not taken          */
     uint64_t dir_bytes;    /* that a directory takes in the target                     */
@@ -327,6 +329,10 @@ static int entry_make(struct unpack *u, struct archive_entry *e, const char *nam
 
     if (entry_path_clean(name, path, err) != 0)
         return -1;
+    if (!overrides_select_entry(&u->overrides, path, e))
+        return 0;
+    if (overrides_adjust_parents(&u->overrides, u->tree, path, err) != 0)
+        return -1;
     u->entries_made++;
     /* A user's file of this name takes the place of the empty directory that mkfs has made. */
     if (u->options->of_volume && strcmp(path, "lost+found") == 0 &&
@@ -508,6 +514,7 @@ static int archive_unpack(struct unpack *u, struct dc_err *err)
     ceph_fuse_init(&u->ceph_fuse, u->tree);
     u->dir_bytes = measure_directory(u);
     if (reader_open(u, err) != 0 || entries_read(u, err) != 0 || tail_check(u, err) != 0 ||
+        overrides_check_patterns(&u->overrides, err) != 0 ||
         (readback && file_readback_compare(readback, err) != 0) ||
         tree_flush_names(u->tree, err) != 0)
         return -1;
@@ -526,6 +533,7 @@ int unpack_run(const struct unpack_input *input, struct tree *t,
                        .tree = t,
                        .options = options,
                        .counts = counts,
+                       .overrides.wanted = &options->overrides,
                        .deferred.root = t->root};
     /* The library converts names to the locale: in this one they stay as they are. */
     locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0);

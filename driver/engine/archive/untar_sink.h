@@ -42,6 +42,14 @@ struct dc_layer_entry {
     bool is_taken; /* begins as false */
 };
 
+/* What the user wants to differ from the archive. All zero: nothing. */
+struct dc_archive_overrides {
+    const char *const *include, *const *exclude; /* borrowed; see patterns.h */
+    bool has_owner;
+    uint32_t uid, gid;
+    uint32_t file_mode, directory_mode;
+};
+
 struct dc_archive_options {
     unsigned slots;       /* buffers, 1..64                                               */
     size_t slot_bytes;    /* of each                                                      */
@@ -65,6 +73,7 @@ struct dc_archive_options {
      */
     int (*choose)(void *arg, struct dc_layer_entry *e, struct dc_err *err);
     void *arg;
+    struct dc_archive_overrides overrides;
 };
 /* 8 x 256 KiB, no limits, owners for root alone, xattrs, nothing else. */
 void dc_archive_options_default(struct dc_archive_options *ret);

@@ -4,12 +4,12 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "archive/confined_tree.h"
 #include "archive/entry_path.h"
+#include "archive/patterns.h"
 #include "base/num.h"
 #include "base/system/files.h"
 #include "base/text/text.h"
@@ -25,18 +25,6 @@ struct record {
     uint16_t name_at, kind;
 };
 
-static int check_patterns(const char *const *patterns, struct dc_err *err)
-{
-    for (size_t i = 0; patterns && patterns[i]; i++) {
-        if (i == FILE_PATTERNS_MAX)
-            return dc_fail(err, DC_BAD_INPUT, 0, "there are too many patterns; limit: %d",
-                           FILE_PATTERNS_MAX);
-        if (!patterns[i][0] || strlen(patterns[i]) > PATH_MAX - 2)
-            return dc_fail(err, DC_BAD_INPUT, 0, "a pattern is empty, or longer than a path");
-    }
-    return 0;
-}
-
 int file_list_init(struct file_list *l, const struct dc_source_spec *spec, int dir,
                    struct dc_err *err)
 {
@@ -46,7 +34,7 @@ int file_list_init(struct file_list *l, const struct dc_source_spec *spec, int d
                             .spool = -1,
                             .largest = DC_BUF(FILE_RECORD_MAX),
                             .held = DC_BUF(HELD_MAX)};
-    if (check_patterns(l->include, err) != 0 || check_patterns(l->exclude, err) != 0)
+    if (patterns_validate(l->include, err) != 0 || patterns_validate(l->exclude, err) != 0)
         return -1;
     return dc_digest_new("sha256", &l->digest, err);
 }
@@ -63,24 +51,6 @@ void file_list_done(struct file_list *l)
 
 /* --- Which are taken --- */
 
-/* A bit for each pattern that matches. The rules are those of the Hugging Face client's allow_patterns. */
-static uint64_t match_patterns(const char *const *patterns, const char *name)
-{
-    char below[PATH_MAX];
-    uint64_t bits = 0;
-
-    for (size_t i = 0; patterns && patterns[i]; i++) {
-        const char *pattern = patterns[i];
-
-        if (dc_ends_with(pattern, "/")) {
-            (void)snprintf(below, sizeof below, "%s*", pattern);
-            pattern = below;
-        }
-        bits |= (uint64_t)(fnmatch(pattern, name, FNM_NOESCAPE) == 0) << i;
-    }
-    return bits;
-}
-
 static bool is_taken(const struct file_list *l, uint64_t included, uint64_t excluded)
 {
     return (included != 0 || !l->include || !l->include[0]) && excluded == 0;
@@ -88,13 +58,13 @@ static bool is_taken(const struct file_list *l, uint64_t included, uint64_t excl
 
 bool file_list_takes(const struct file_list *l, const char *name)
 {
-    return is_taken(l, match_patterns(l->include, name), match_patterns(l->exclude, name));
+    return is_taken(l, patterns_match(l->include, name), patterns_match(l->exclude, name));
 }
 
 static bool select_entry(struct file_list *l, const struct file_entry *e)
 {
-    const uint64_t in = match_patterns(l->include, e->path + e->name_at);
-    const uint64_t out = match_patterns(l->exclude, e->path + e->name_at);
+    const uint64_t in = patterns_match(l->include, e->path + e->name_at);
+    const uint64_t out = patterns_match(l->exclude, e->path + e->name_at);
 
     l->offered += e->kind == FILE_REGULAR;
     l->included |= in;
@@ -102,29 +72,13 @@ static bool select_entry(struct file_list *l, const struct file_entry *e)
     return is_taken(l, in, out);
 }
 
-static int check_matches(const char *const *patterns, uint64_t bits, const char *purpose,
-                         struct dc_err *err)
-{
-    char show[ENTRY_PATH_SHOW];
-
-    for (size_t i = 0; patterns && patterns[i]; i++) {
-        if (!(bits >> i & 1))
-            return dc_fail(
-                err, DC_NOT_FOUND, 0,
-                "the pattern \"%s\" to %s matches no file; patterns are compared with whole "
-                "paths below the source, such as onnx/model.onnx",
-                entry_path_show(patterns[i], show), purpose);
-    }
-    return 0;
-}
-
 int file_list_check_patterns(const struct file_list *l, struct dc_err *err)
 {
     if (l->offered == 0)
         return dc_fail(err, DC_NOT_FOUND, 0,
                        "the source has no files; check that the url names a folder with files");
-    if (check_matches(l->include, l->included, "include", err) != 0 ||
-        check_matches(l->exclude, l->excluded, "exclude", err) != 0)
+    if (patterns_require_matches(l->include, l->included, "include", err) != 0 ||
+        patterns_require_matches(l->exclude, l->excluded, "exclude", err) != 0)
         return -1;
     return l->files > 0
                ? 0
@@ -248,7 +202,7 @@ static uint64_t match_archive(const struct file_list *l, const char *name)
     char folder[PATH_MAX];
 
     (void)snprintf(folder, sizeof folder, "%s/", name ? name : "");
-    return name ? match_patterns(l->exclude, name) | match_patterns(l->exclude, folder) : 0;
+    return name ? patterns_match(l->exclude, name) | patterns_match(l->exclude, folder) : 0;
 }
 
 bool file_list_excludes_archive(const struct file_list *l, const char *name)

@@ -15,7 +15,6 @@
 #include "registry/manifest.h"
 
 #define FILE_LIST_MAX     10000000u
-#define FILE_PATTERNS_MAX 64
 #define FILE_VERSION_SIZE 256
 
 enum file_kind {

@@ -22,6 +22,8 @@
 #include <sys/stat.h>
 
 #include "archive/entry_path.h"
+#include "archive/patterns.h"
+#include "archive/untar_sink.h"
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "files/download.h"
@@ -627,6 +629,25 @@ int dc_files_check_meta(const struct dc_fill_spec *spec, struct dc_err *err)
     struct file_meta meta;
 
     return take_meta(spec, &meta, err);
+}
+
+int dc_files_set_overrides(const struct dc_fill_spec *spec, struct dc_archive_options *options,
+                           struct dc_err *err)
+{
+    struct file_meta meta;
+
+    if (take_meta(spec, &meta, err) != 0 || patterns_validate(spec->source.include, err) != 0 ||
+        patterns_validate(spec->source.exclude, err) != 0)
+        return -1;
+    options->owners |= spec->owner != NULL;
+    options->overrides = (struct dc_archive_overrides){.include = spec->source.include,
+                                                       .exclude = spec->source.exclude,
+                                                       .has_owner = spec->owner != NULL,
+                                                       .uid = meta.uid,
+                                                       .gid = meta.gid,
+                                                       .file_mode = spec->file_mode,
+                                                       .directory_mode = spec->directory_mode};
+    return 0;
 }
 
 int dc_files_give_directory(const struct dc_fill_spec *spec, int dir, struct dc_err *err)

@@ -39,3 +39,8 @@ void dc_files_fill_close(struct dc_files_fill *f);
 int dc_files_check_meta(const struct dc_fill_spec *spec, struct dc_err *err);
 /* Give an open directory that owner and mode, as far as spec has them. */
 int dc_files_give_directory(const struct dc_fill_spec *spec, int dir, struct dc_err *err);
+
+/* Apply the patterns, owner and modes in spec to an archive. *options borrows from spec. */
+struct dc_archive_options;
+int dc_files_set_overrides(const struct dc_fill_spec *spec, struct dc_archive_options *options,
+                           struct dc_err *err);

@@ -55,8 +55,8 @@ static void log_note(const struct fill_run *r, const struct dc_fill_progress *p)
 {
     if (p->note[0])
         dc_log(DC_LOG_WARN, "node",
-               r->files ? "not all files have a checksum"
-                        : "something of the source was left out",
+               r->files && !r->archive ? "not all files have a checksum"
+                                       : "something of the source was left out",
                {"fill", r->job->record.fill_id}, {"claim", r->job->record.claim},
                {"what", p->note});
 }

@@ -256,6 +256,11 @@ static int fill_tree(struct fill_run *r, struct dc_err *err)
     r->spec.target_path = r->work.path;
     r->spec.journal_path = NULL;
     r->spec.preallocate = false;
+    if (r->files) {
+        r->spec.owner = r->files->owner[0] ? r->files->owner : NULL;
+        r->spec.file_mode = r->files->file_mode;
+        r->spec.directory_mode = r->files->directory_mode;
+    }
     if (dc_work_folder_begin(&r->work, false, err) != 0 || dc_run_engine(r, err) != 0) {
         tree_blame_storage(r->work.volume, err);
         dc_volume_blame_size(r->work.volume, r->capacity, err);
@@ -325,7 +330,7 @@ static int fill_file_system(struct fill_run *r, bool resume, struct dc_err *err)
         return dc_work_folder_begin(&r->work, false, err) == 0
                    ? dc_work_folder_end(&r->work, err)
                    : -1;
-    if (r->files)
+    if (r->files && !r->archive)
         return fill_files(r, err);
     if (r->tree)
         return copy_tree(r, err);
@@ -358,7 +363,7 @@ static int fill_volume(struct fill_run *r, bool resume, struct dc_err *err)
     if (r->block)
         return fill_block(r, err);
     r->work = DC_NO_WORK_FOLDER;
-    r->work.content = r->files                                  ? DC_WORK_FILES
+    r->work.content = r->files && !r->archive                   ? DC_WORK_FILES
                       : r->archive || r->tree || r->remote_tree ? DC_WORK_ARCHIVE
                                                                 : DC_WORK_DISK;
     if (dc_work_folder_open(&r->work, rec->paths.target, r->agent->state_dir, rec->fill_id,

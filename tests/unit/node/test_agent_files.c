@@ -47,7 +47,7 @@ static void files_of_a_hub(void **state)
     files.n_exclude = 1;
     files.directory_mode = 0710;
     ask(&l, "fill-1", 1, false)->source.files = &files;
-    refused(&l, &l.r, DC_BAD_INPUT, "with FILES, and only then");
+    refused(&l, &l.r, DC_BAD_INPUT, "source.files: required with FILES");
     l.r.msg.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__FILES;
     l.r.msg.validator = commit;
     l.r.http.url = url;

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+/* archive/overrides.h - applies the user's patterns, owner and permissions to an archive. */
+#pragma once
+#include "archive/confined_tree.h"
+#include "archive/untar_sink.h"
+
+struct archive_entry;
+
+/* Set `wanted`; the rest starts as zero. */
+struct overrides {
+    const struct dc_archive_overrides *wanted;
+    uint64_t included, excluded; /* one bit for each pattern that has matched */
+    bool has_file, has_root;
+    char previous[PATH_MAX]; /* the last path whose parent directories were adjusted */
+};
+
+/* Whether to extract the entry. If so, its owner and permissions are replaced. */
+bool overrides_select_entry(struct overrides *o, const char *path, struct archive_entry *e);
+/* Adjust the directories that lead to path, because an archive need not have entries for them. */
+int overrides_adjust_parents(struct overrides *o, struct tree *t, const char *path,
+                             struct dc_err *err);
+/* After the last entry. DC_NOT_FOUND: a pattern matched nothing, or no file is left. */
+int overrides_check_patterns(const struct overrides *o, struct dc_err *err);
