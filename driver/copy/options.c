@@ -414,12 +414,13 @@ static struct dc_opt *opts_image(struct dc_opt *o, struct copy_settings *s)
         .kind = DC_OPT_CHOICE,
         .value = &s->content,
         .arg = "image|archive|files",
-        .help = "Content of SOURCE: a disk image; a tar archive (optionally compressed), "
-                "which is unpacked into the directory TARGET; or the files of a folder in a "
-                "bucket, of a model or of an OCI artifact. "
-                "Sparse files of an archive with more than "
-                "400,000 data ranges are refused. Default: files for hf:// and for a url of a "
-                "bucket that ends with a slash, else image."};
+        .help =
+            "Content of SOURCE: a disk image; a zip or tar archive (optionally compressed), "
+            "which is unpacked into the directory TARGET; or the files of a folder in a "
+            "bucket, of a model or of an OCI artifact. "
+            "Sparse files of an archive with more than "
+            "400,000 data ranges are refused. Default: files for hf:// and for a url of a "
+            "bucket that ends with a slash, else image."};
     return o;
 }
 

@@ -78,7 +78,8 @@ static int work_all(struct sink_archive *s, struct dc_err *err)
 {
     const struct unpack_input input = {.next = read_next, .arg = s};
 
-    if (unpack_run(&input, &s->tree, &s->options, &s->counts, err) != 0)
+    if ((s->options.unpack ? s->options.unpack : unpack_run)(&input, &s->tree, &s->options,
+                                                             &s->counts, err) != 0)
         return -1;
     if (s->tree.root >= 0 && syncfs(s->tree.root) != 0)
         return dc_fail(err, tree_kind(errno), errno, "flush what was unpacked");

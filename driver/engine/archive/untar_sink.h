@@ -50,6 +50,10 @@ struct dc_archive_overrides {
     uint32_t file_mode, directory_mode;
 };
 
+struct tree;
+struct unpack_counts;
+struct unpack_input;
+
 struct dc_archive_options {
     unsigned slots;       /* buffers, 1..64                                               */
     size_t slot_bytes;    /* of each                                                      */
@@ -74,6 +78,10 @@ struct dc_archive_options {
     int (*choose)(void *arg, struct dc_layer_entry *e, struct dc_err *err);
     void *arg;
     struct dc_archive_overrides overrides;
+    /* Replaces unpack_run() for another archive format. May be NULL. */
+    int (*unpack)(const struct unpack_input *input, struct tree *t,
+                  const struct dc_archive_options *options, struct unpack_counts *counts,
+                  struct dc_err *err);
 };
 /* 8 x 256 KiB, no limits, owners for root alone, xattrs, nothing else. */
 void dc_archive_options_default(struct dc_archive_options *ret);

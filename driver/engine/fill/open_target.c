@@ -10,6 +10,7 @@
 #include "base/system/broker.h"
 #include "base/time/clock.h"
 #include "files/files_fill.h"
+#include "files/unzip.h"
 #include "fill/state.h"
 #include "sink/target.h"
 
@@ -102,6 +103,8 @@ static int sink_open(struct dc_fill *f)
     options.device_nodes = f->request.spec.device_nodes;
     options.verify = f->request.verifies_files;
     options.of_volume = f->request.spec.source.compression != NULL;
+    if (strcmp(f->source.info.format, "zip") == 0 || strcmp(f->source.info.inner, "zip") == 0)
+        options.unpack = dc_unzip_run;
     if (dc_files_set_overrides(&f->request.spec, &options, &f->err) != 0)
         return -1;
     return dc_sink_archive_open(f->request.spec.target_path, &options, &f->out.sink, &f->err);

@@ -461,7 +461,7 @@ static int image_check(struct pipeline *p, const struct dc_source_info *layer, c
         return 0;
     if (format && p->want != PIPELINE_ARCHIVE)
         return head_parse(p, format, head, len, err);
-    if (p->want == PIPELINE_ARCHIVE && strcmp(layer->format, "tar") == 0)
+    if (p->want == PIPELINE_ARCHIVE && dc_wrapper_knows(layer->format))
         return 0;
     if (p->disk && dc_wrapper_knows(layer->format))
         return dc_fail(

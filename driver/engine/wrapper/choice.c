@@ -203,7 +203,6 @@ int choice_check(const struct wrapper_choice *c, const char *what, struct dc_err
                        what);
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "the %s has no disk image, by names such as .img, .qcow2 or .vmdk, only: "
-                   "%s%s; " DC_NAME_ONE "%s",
-                   what, c->names, more,
-                   strcmp(what, "tar") == 0 ? ", or unpack all with " UNPACK : "");
+                   "%s%s; " DC_NAME_ONE ", or unpack all with " UNPACK,
+                   what, c->names, more);
 }

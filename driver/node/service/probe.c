@@ -68,16 +68,15 @@ static int answer_blank(Decant__V1alpha1__ProbeSourceResponse *r, struct dc_err 
     return r->format && r->validator ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "probe");
 }
 
-/* The probe went into a tar in search of a disk. What it has found there, or missed, does not count for an archive of files. */
-static bool is_tar(const struct dc_probe_run *p)
+/* The probe went into a tar or zip in search of a disk. What it has found there, or missed, does not count for an archive of files. */
+static bool is_archive(const struct dc_probe_run *p)
 {
     const enum dc_err_kind kind = p->err.kind;
 
     if (kind != DC_OK && kind != DC_UNSUPPORTED && kind != DC_CORRUPT && kind != DC_BAD_INPUT)
         return false;
-    if (p->info.disk[0])
-        return strcmp(p->info.format, "zip") != 0;
-    return strcmp(p->info.inner[0] ? p->info.inner : p->info.format, "tar") == 0;
+    const char *format = p->info.inner[0] ? p->info.inner : p->info.format;
+    return p->info.disk[0] || strcmp(format, "tar") == 0 || strcmp(format, "zip") == 0;
 }
 
 /* A tar is refused as a disk image, and a disk image as an archive. */
@@ -86,7 +85,7 @@ static void probe_as_archive(struct dc_probe_run *p)
     const char *what = p->info.inner[0] ? p->info.inner : p->info.format;
     bool image = strcmp(what, "raw") == 0 || p->info.image.version > 0;
 
-    if (is_tar(p)) {
+    if (is_archive(p)) {
         p->has_info = true;
         dc_err_clear(&p->err);
     } else if (p->err.kind == DC_OK && image) {

@@ -1,0 +1,303 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * files/unzip.c - converts a zip archive to a tar stream for unpack_run().
+ *
+ * Permissions and file types are recorded only in the central directory at the end of a zip, so
+ * the zip is first stored in an unnamed file. Memory use does not depend on the number of entries.
+ */
+#include "files/unzip.h"
+
+#include <errno.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <zlib.h>
+
+#include "archive/entry_path.h"
+#include "archive/tar_header.h"
+#include "base/num.h"
+#include "base/system/files.h"
+#include "wrapper/zip.h"
+
+/* Offsets in a central directory header, and the values of its host field. */
+enum { AT_HOST = 5, AT_TIME = 12, AT_DATE = 14, AT_NAME_LENGTH = 28, AT_UNIX_MODE = 40 };
+enum { HOST_DOS = 0, HOST_UNIX = 3, HOST_MACOS = 19 };
+
+enum step { STEP_HEADER, STEP_CONTENT, STEP_END };
+
+struct unzip {
+    const struct unpack_input *input;
+    int fd;
+    uint64_t size;
+    struct zip_directory directory; /* the part that is not read yet */
+    uint64_t claimed;               /* compressed bytes of all entries so far */
+    enum step step;
+    struct dc_buf header;
+
+    /* The current entry. */
+    struct zip_file file;
+    uint64_t at, end, produced;
+    uint32_t crc;
+    bool is_complete;
+    z_stream inflater;
+
+    uint8_t in[ZIP_HEADER_MOST], out[64 * DC_KIB];
+};
+
+static int fail_damaged(const char *cause, struct dc_err *err)
+{
+    return dc_fail(err, DC_CORRUPT, 0, "the zip is damaged: %s", cause);
+}
+
+static int read_at(const struct unzip *z, void *to, size_t len, uint64_t off,
+                   struct dc_err *err)
+{
+    if (off > z->size || len > z->size - off)
+        return fail_damaged("it refers to data past its end", err);
+    return dc_file_read_at(z->fd, to, len, off) == len
+               ? 0
+               : dc_fail(err, DC_DEVICE, errno, "read the temporary copy of the zip");
+}
+
+static int store_zip(struct unzip *z, const struct dc_archive_options *options,
+                     struct dc_err *err)
+{
+    const char *data;
+    size_t len;
+
+    while (z->input->next(z->input->arg, &data, &len, err) == 0) {
+        if (len == 0)
+            return 0;
+        if (options->room_bytes > 0 && len >= options->room_bytes - z->size)
+            return dc_fail(err, DC_NO_SPACE, 0,
+                           "the volume needs room for both the zip and its contents");
+        if (dc_file_write_at(z->fd, data, len, z->size) != len)
+            return dc_fail(err, tree_kind(errno), errno, "write a temporary copy of the zip");
+        z->size += len;
+    }
+    return -1;
+}
+
+static int find_directory(struct unzip *z, struct dc_err *err)
+{
+    const size_t len = (size_t)DC_MIN(z->size, (uint64_t)ZIP_TAIL_BYTES);
+
+    if (read_at(z, z->in, len, z->size - len, err) != 0 ||
+        zip_tail_parse(z->in, len, &z->directory, err) != 0)
+        return -1;
+    if (z->directory.end64 == 0)
+        return 0;
+    return read_at(z, z->in, ZIP_END64_BYTES, z->directory.end64, err) == 0
+               ? zip_end64_parse(z->in, &z->directory, err)
+               : -1;
+}
+
+/* --- Content --- */
+
+static int inflate_content(struct unzip *z, size_t *ret_len, struct dc_err *err)
+{
+    z_stream *s = &z->inflater;
+
+    s->next_out = z->out;
+    s->avail_out = sizeof z->out;
+    while (s->avail_out > 0 && !z->is_complete) {
+        if (s->avail_in == 0) {
+            s->next_in = z->in;
+            s->avail_in = (uInt)DC_MIN(z->end - z->at, sizeof z->in);
+            if (read_at(z, z->in, s->avail_in, z->at, err) != 0)
+                return -1;
+            z->at += s->avail_in;
+        }
+        const int rc = inflate(s, Z_NO_FLUSH);
+        if (rc == Z_MEM_ERROR)
+            return dc_fail(err, DC_NO_MEMORY, 0, "decompress the zip");
+        if (rc != Z_OK && rc != Z_STREAM_END)
+            return fail_damaged("its compressed data is invalid", err);
+        z->is_complete = rc == Z_STREAM_END;
+    }
+    *ret_len = sizeof z->out - s->avail_out;
+    return 0;
+}
+
+static int copy_content(struct unzip *z, size_t *ret_len, struct dc_err *err)
+{
+    *ret_len = (size_t)DC_MIN(z->end - z->at, sizeof z->out);
+    z->at += *ret_len;
+    z->is_complete = z->at == z->end;
+    return read_at(z, z->out, *ret_len, z->at - *ret_len, err);
+}
+
+/* Fills z->out completely, except at the end of the entry. */
+static int read_content(struct unzip *z, size_t *ret_len, struct dc_err *err)
+{
+    const bool is_deflated = z->file.method == ZIP_DEFLATED && z->file.stored > 0;
+
+    if ((is_deflated ? inflate_content : copy_content)(z, ret_len, err) != 0)
+        return -1;
+    z->crc = (uint32_t)crc32(z->crc, z->out, (uInt)*ret_len);
+    z->produced += *ret_len;
+    if (z->produced > z->file.bytes ||
+        (z->is_complete && (z->produced != z->file.bytes || z->crc != z->file.crc)))
+        return fail_damaged("a file does not match its size or checksum", err);
+    return 0;
+}
+
+static int open_content(struct unzip *z, struct dc_err *err)
+{
+    uint8_t local[ZIP_LOCAL_BYTES];
+
+    if (z->file.encrypted)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "it is encrypted; create the zip without a password");
+    if (z->file.method != ZIP_STORED && z->file.method != ZIP_DEFLATED)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "compression method %u is not supported; create the zip with Deflate",
+                       z->file.method);
+    if (z->file.stored > z->size - z->claimed || z->file.bytes > INT64_MAX)
+        return fail_damaged("its entries overlap, or their sizes are wrong", err);
+    if (read_at(z, local, sizeof local, z->file.header, err) != 0)
+        return -1;
+    if (zip_record_of(local) != ZIP_LOCAL)
+        return fail_damaged("a file header is missing", err);
+    z->claimed += z->file.stored;
+    z->at = z->file.header + zip_record_bytes(local);
+    z->end = z->at + z->file.stored;
+    z->produced = z->crc = z->inflater.avail_in = 0;
+    z->is_complete = false;
+    (void)inflateReset(&z->inflater);
+    return 0;
+}
+
+/* --- Headers --- */
+
+/* DOS timestamps have no time zone, and are taken as UTC. Valid from 1980 to 2099. */
+static int64_t convert_time(unsigned date, unsigned time)
+{
+    static const unsigned days_before[16] = {0,   0,   31,  59,  90,  120, 151,
+                                             181, 212, 243, 273, 304, 334};
+    const unsigned years = 10 + (date >> 9), month = date >> 5 & 15;
+    const int64_t days =
+        years * 365 + (years + 1 + (month > 2)) / 4 + days_before[month] + (date & 31) - 1;
+
+    return days * 86400 +
+           (int64_t)((time >> 11) * 3600 + (time >> 5 & 63) * 60 + (time & 31) * 2);
+}
+
+/* Set-ID bits are dropped, because a zip does not record the owner that they were meant for. */
+static uint32_t convert_mode(const uint8_t *record, const char *name)
+{
+    const bool is_unix = record[AT_HOST] == HOST_UNIX || record[AT_HOST] == HOST_MACOS;
+    const uint32_t mode = is_unix ? dc_le16(record + AT_UNIX_MODE) : 0;
+
+    if (name[strlen(name) - 1] == '/' || S_ISDIR(mode))
+        return S_IFDIR | (mode & 0777 ? mode & 0777 : 0755);
+    return (S_ISLNK(mode) ? S_IFLNK : S_IFREG) | (mode & 0777 ? mode & 0777 : 0644);
+}
+
+/* Read the next central directory header into z->in and z->file. */
+static int read_record(struct unzip *z, struct dc_err *err)
+{
+    if (read_at(z, z->in, ZIP_CENTRAL_BYTES, z->directory.off, err) != 0)
+        return -1;
+    if (zip_record_of(z->in) != ZIP_CENTRAL || zip_record_bytes(z->in) > z->directory.len)
+        return fail_damaged("its central directory is invalid", err);
+    const size_t len = zip_record_bytes(z->in);
+    if (read_at(z, z->in, len, z->directory.off, err) != 0 ||
+        zip_record_parse(z->in, &z->file, err) != 0)
+        return -1;
+    z->directory.off += len;
+    z->directory.len -= len;
+    return 0;
+}
+
+static int convert_entry(struct unzip *z, struct dc_err *err)
+{
+    const size_t name_len = dc_le16(z->in + AT_NAME_LENGTH);
+    char path[PATH_MAX];
+    size_t len;
+
+    if (name_len == 0 || name_len >= sizeof path ||
+        memchr(z->in + ZIP_CENTRAL_BYTES, 0, name_len))
+        return dc_fail(err, DC_BAD_INPUT, 0, "its name is not a valid path");
+    *(char *)mempcpy(path, z->in + ZIP_CENTRAL_BYTES, name_len) = '\0';
+    for (char *c = path; z->in[AT_HOST] == HOST_DOS && (c = strchr(c, '\\'));)
+        *c = '/';
+    struct dc_tar_entry e = {
+        .path = path,
+        .mode = convert_mode(z->in, path),
+        .modified_s = convert_time(dc_le16(z->in + AT_DATE), dc_le16(z->in + AT_TIME))};
+    if (open_content(z, err) != 0)
+        return -1;
+    if (S_ISLNK(e.mode)) {
+        if (read_content(z, &len, err) != 0)
+            return -1;
+        if (len >= PATH_MAX || memchr(z->out, 0, len))
+            return dc_fail(err, DC_BAD_INPUT, 0, "its link target is not a valid path");
+        z->out[len] = '\0';
+        e.symlink = (const char *)z->out;
+    } else if (S_ISREG(e.mode)) {
+        e.size = (int64_t)z->file.bytes;
+        z->step = STEP_CONTENT;
+    }
+    dc_buf_reset(&z->header);
+    return dc_tar_add_header(&z->header, &e) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "zip entry");
+}
+
+static int produce_tar(void *arg, const char **ret, size_t *ret_len, struct dc_err *err)
+{
+    static const char end_marker[DC_TAR_END_BYTES];
+    struct unzip *z = arg;
+    char show[ENTRY_PATH_SHOW];
+    size_t len;
+
+    /* The input has ended, but still reports a cancellation. */
+    if (z->input->next(z->input->arg, ret, ret_len, err) != 0)
+        return -1;
+    if (z->step == STEP_CONTENT) {
+        if (read_content(z, &len, err) != 0)
+            return -1;
+        z->step = z->is_complete ? STEP_HEADER : STEP_CONTENT;
+        *ret = (const char *)z->out;
+        *ret_len = (size_t)dc_align_up(len, DC_TAR_BLOCK_BYTES);
+        memset(z->out + len, 0, *ret_len - len);
+    }
+    if (*ret_len > 0 || z->step == STEP_END)
+        return 0;
+    if (z->directory.len == 0) {
+        z->step = STEP_END;
+        *ret = end_marker;
+        *ret_len = sizeof end_marker;
+        return 0;
+    }
+    if (read_record(z, err) != 0)
+        return -1;
+    if (convert_entry(z, err) != 0)
+        return dc_wrap(err, "entry %s", entry_path_show(z->file.name, show));
+    *ret = z->header.data;
+    *ret_len = z->header.len;
+    return 0;
+}
+
+int dc_unzip_run(const struct unpack_input *input, struct tree *t,
+                 const struct dc_archive_options *options, struct unpack_counts *counts,
+                 struct dc_err *err)
+{
+    dc_autofree struct unzip *z = calloc(1, sizeof *z);
+    dc_autoclose int fd = dc_file_unnamed(t->root, ".decant-zip");
+    struct dc_archive_options rest = *options;
+    int rc = -1;
+
+    if (fd < 0)
+        return dc_fail(err, tree_kind(errno), errno, "create a temporary copy of the zip");
+    if (!z || inflateInit2(&z->inflater, -MAX_WBITS) != Z_OK)
+        return dc_fail(err, DC_NO_MEMORY, 0, "zip reader");
+    z->input = input;
+    z->fd = fd;
+    z->header = DC_BUF(DC_TAR_HEADER_MAX);
+    if (store_zip(z, options, err) == 0 && find_directory(z, err) == 0) {
+        rest.room_bytes -= rest.room_bytes > 0 ? z->size : 0;
+        rc = unpack_run(&(struct unpack_input){produce_tar, z}, t, &rest, counts, err);
+    }
+    (void)inflateEnd(&z->inflater);
+    dc_buf_free(&z->header);
+    return rc;
+}

@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+/* files/unzip.h - extracts a zip archive, with the same checks and limits as a tar archive. */
+#pragma once
+#include "archive/unpack.h"
+
+/* As unpack_run(). Until it returns, the zip itself also takes space in t. */
+int dc_unzip_run(const struct unpack_input *input, struct tree *t,
+                 const struct dc_archive_options *options, struct unpack_counts *counts,
+                 struct dc_err *err);
