@@ -105,9 +105,10 @@ spec:
                   message: huggingFace and files go only with contentType files; set it. files also applies to contentType archive without exact
                 - rule: >-
                     self.contentType != 'files' || has(self.folders) || has(self.huggingFace) || has(self.s3) && !has(self.s3.disk) ||
+                    has(self.http) && !has(self.http.disk) && !(has(self.http.singleRequest) && self.http.singleRequest) ||
                     has(self.gcs) && !has(self.gcs.disk) || has(self.registry) && !has(self.registry.disk) &&
                     (!has(self.registry.pullMethod) || self.registry.pullMethod == 'pod')
-                  message: contentType files goes with s3, gcs, huggingFace or registry, without disk and without pullMethod node
+                  message: contentType files goes with http, s3, gcs, huggingFace or registry, without disk, singleRequest or pullMethod node
                 - rule: >-
                     self.contentType != 'files' ||
                     !(has(self.checksum) || has(self.checksumFile) || has(self.decryption) || has(self.exact))

@@ -86,11 +86,11 @@ int copy_files_take(const struct copy_settings *s, struct copy_source *src, stru
     spec->exclude = s->exclude.n > 0 ? s->exclude.item : NULL;
     if (!src->has_files)
         return 0;
-    if (!dc_source_has(spec, DC_TRAIT_WEB) ||
-        !(hub || dc_source_has(spec, DC_TRAIT_LAYERS) || dc_object_url_is(spec->url)))
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "SOURCE %s cannot list files; expected s3://, gs://, hf:// or docker://",
-                       src->name);
+    if (!dc_source_has(spec, DC_TRAIT_WEB))
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "SOURCE %s cannot list files; expected https://, s3://, gs://, hf:// or docker://",
+            src->name);
     if (!hub && s->layout)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "--layout " DC_LAYOUT_HUB_CACHE " is for " DC_HUB_SCHEME);

@@ -417,7 +417,7 @@ static struct dc_opt *opts_image(struct dc_opt *o, struct copy_settings *s)
         .help =
             "Content of SOURCE: a disk image; a zip or tar archive (optionally compressed), "
             "which is unpacked into the directory TARGET; or the files of a folder in a "
-            "bucket, of a model or of an OCI artifact. "
+            "bucket, of a model or of an OCI artifact, or one file on a web server. "
             "Sparse files of an archive with more than "
             "400,000 data ranges are refused. Default: files for hf:// and for a url of a "
             "bucket that ends with a slash, else image."};

@@ -9,7 +9,7 @@
 #define IN_BUCKET    (WEB_FILE | DC_IMPORT_LISTS | DC_IMPORT_BUCKET)
 
 static const struct dc_import_kind kinds[] = {
-    {MEMBER("http"), .traits = WEB_FILE | DC_IMPORT_HEADERS,
+    {MEMBER("http"), .traits = WEB_FILE | DC_IMPORT_LISTS | DC_IMPORT_HEADERS,
      .schemes = {"http://", "https://"}},
     {MEMBER("s3"), .traits = IN_BUCKET, .store = DC_STORE_S3},
     {MEMBER("gcs"), .traits = IN_BUCKET, .store = DC_STORE_GOOGLE},

@@ -215,7 +215,7 @@ static int check_files(const json_t *spec, const struct dc_import_kind *kind, bo
     if ((kind->traits & DC_IMPORT_LISTS) && !dc_source_node_pulls(spec))
         return check_server(spec, kind, err);
     return dc_fail(err, DC_BAD_INPUT, 0,
-                   "spec.%s cannot list files: expected s3, gcs, huggingFace with "
+                   "spec.%s cannot list files: expected http, s3, gcs, huggingFace with "
                    "hf://OWNER/NAME, or registry with pullMethod pod",
                    kind->member);
 }

@@ -41,8 +41,10 @@ static enum cli_content choose_content(const struct cli_settings *s, const char 
         return (enum cli_content)s->content;
     if (strcmp(field, "huggingFace") == 0 || (in_bucket && dc_ends_with(s->url, "/")))
         return CLI_CONTENT_FILES;
-    if (path && s->volume_mode != CLI_MODE_BLOCK && (in_bucket || strcmp(field, "http") == 0))
-        return cli_guess_content(path);
+    const enum cli_content guess =
+        path && s->volume_mode != CLI_MODE_BLOCK ? cli_guess_content(path) : CLI_CONTENT_IMAGE;
+    if (strcmp(field, "http") == 0 || (in_bucket && guess == CLI_CONTENT_ARCHIVE))
+        return guess;
     return cli_has_file_options(s) ? CLI_CONTENT_FILES : CLI_CONTENT_IMAGE;
 }
 

@@ -85,6 +85,8 @@ struct lister {
 /* DC_BAD_INPUT: the url. They ask for nothing before the first step, but for the registry's. */
 int lister_open_bucket(const struct lister_access *access, struct file_list *list,
                        struct lister **ret, struct dc_err *err);
+int lister_open_web(const struct lister_access *access, struct file_list *list,
+                    struct lister **ret, struct dc_err *err);
 int lister_open_hub(const struct lister_access *access, struct file_list *list,
                     struct lister **ret, struct dc_err *err);
 int lister_open_artifact(const struct lister_access *access, struct file_list *list,

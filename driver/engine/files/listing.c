@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text.h"
 #include "bucket/object_url.h"
 #include "files/file_options.h"
 #include "net/http.h"
@@ -56,10 +57,13 @@ int listing_open(struct listing *l, const struct lister_access *access, int dir,
         return lister_open_hub(access, &l->list, &l->lister, err);
     if (dc_object_url_is(url))
         return lister_open_bucket(access, &l->list, &l->lister, err);
+    if (dc_starts_with(url, "http://") || dc_starts_with(url, "https://"))
+        return lister_open_web(access, &l->list, &l->lister, err);
     if (strncmp(url, DC_REGISTRY_SCHEME, strlen(DC_REGISTRY_SCHEME)) == 0)
         return lister_open_artifact(access, &l->list, &l->lister, err);
-    return dc_fail(err, DC_BAD_INPUT, 0,
-                   "the source cannot list files; expected s3://, gs://, hf:// or docker://");
+    return dc_fail(
+        err, DC_BAD_INPUT, 0,
+        "the source cannot list files; expected https://, s3://, gs://, hf:// or docker://");
 }
 
 static int end_listing(struct listing *l, struct dc_err *err)
