@@ -12,10 +12,13 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
 
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/time/clock.h"
+#include "cli/content.h"
 #include "cli/locate.h"
 #include "cli/text.h"
 #include "cli/upload.h"
@@ -68,12 +71,12 @@ static bool on_digest(void *arg, uint64_t done)
     return !u->session.interrupted;
 }
 
-static int take_checksum(struct upload *u, struct dc_err *err)
+static int take_checksum(struct upload *u, const char *wanted, struct dc_err *err)
 {
     if (!u->s->checksum)
         return 0;
     copy_display_open(&u->display, u->session.loop, (enum copy_progress)u->s->progress);
-    int rc = cli_upload_file_digest(&u->image, u->s->checksum, on_digest, u, u->checksum, err);
+    int rc = cli_upload_file_digest(&u->image, wanted, on_digest, u, u->checksum, err);
     copy_display_close(&u->display, rc == 0);
     u->awaited.checksum = u->checksum;
     u->code = rc == 0                   ? COPY_EXIT_OK
@@ -237,10 +240,6 @@ static enum step try_once(struct upload *u, struct dc_err *err)
         u->code = u->awaited.failed ? COPY_EXIT_WRONG : COPY_EXIT_OK;
         return STEP_FAILED;
     }
-    cli_set_unfinished(&u->session,
-                       "PVC %s keeps waiting for its data. Run the same command to continue, "
-                       "or cancel with:\n  kubectl delete pvc %s %s\n",
-                       u->s->claim, u->s->claim, u->session.scope);
     if (choose_route(u, err) != 0 || cli_gateway_get_status(&u->gateway, &reply, err) != 0)
         return STEP_FAILED;
     if (reply.status == 200 && reply.filled)
@@ -314,16 +313,64 @@ static int print_report(const struct upload *u, struct dc_err *err)
     return text ? cli_print(text, err) : dc_fail(err, DC_NO_MEMORY, 0, "report");
 }
 
+/* A missing file is reported before the cluster is contacted. */
+static int open_source_and_session(struct upload *u, struct dc_err *err)
+{
+    const char *path = u->s->file;
+    struct stat st = {.st_mode = S_IFIFO};
+
+    if (strcmp(path, "-") != 0 && stat(path, &st) != 0)
+        st.st_mode = 0;
+    u->code = COPY_EXIT_USAGE;
+    if (cli_check_content_options(
+            u->s, S_ISDIR(st.st_mode) ? CLI_CONTENT_ARCHIVE : (enum cli_content)u->s->content,
+            err) != 0)
+        return -1;
+    if (S_ISFIFO(st.st_mode) && u->s->content == CLI_CONTENT_FILES)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--content files needs a file name. Save the data to a file first");
+    u->code = COPY_EXIT_SOURCE;
+    const bool is_directory = S_ISDIR(st.st_mode) && u->s->content != CLI_CONTENT_IMAGE;
+    if (!is_directory && !S_ISFIFO(st.st_mode) &&
+        cli_upload_file_open(path, &u->image, err) != 0)
+        return -1;
+    u->code = COPY_EXIT_OK;
+    if (cli_session_open(&u->session, u->s, err) != 0)
+        return -1;
+    if (u->image.fd >= 0 || (is_directory ? cli_upload_open_directory : cli_upload_open_stream)(
+                                &u->session, path, &u->image, err) == 0)
+        return 0;
+    u->code = u->session.interrupted ? COPY_EXIT_INTERRUPTED : COPY_EXIT_SOURCE;
+    return -1;
+}
+
+static int prepare_objects(struct upload *u, struct dc_err *err)
+{
+    char algorithm[16];
+
+    if (cli_upload_claim_find(&u->awaited, err) != 0 ||
+        cli_upload_inspect(&u->awaited, &u->image, err) != 0)
+        return -1;
+    if (cli_check_content_options(u->s, u->awaited.content, err) != 0) {
+        u->code = COPY_EXIT_USAGE;
+        return -1;
+    }
+    /* The user's checksum is that of the file, but the agent receives the tar around it. */
+    (void)snprintf(algorithm, sizeof algorithm, "%.*s", (int)strcspn(u->checksum, ":"),
+                   u->checksum);
+    if (u->awaited.content == CLI_CONTENT_FILES &&
+        (cli_upload_wrap_file(&u->image, err) != 0 || take_checksum(u, algorithm, err) != 0))
+        return -1;
+    return cli_upload_claim_create(&u->awaited, err);
+}
+
 static int run_upload(struct upload *u, struct dc_err *err)
 {
     const struct cli_settings *s = u->s;
 
-    u->code = COPY_EXIT_SOURCE;
-    if (cli_upload_file_open(s->file, &u->image, err) != 0)
-        return -1;
-    u->code = COPY_EXIT_OK;
-    if (cli_session_open(&u->session, s, err) != 0 ||
-        dc_http_new(u->session.loop, &u->gateway.http, err) != 0 || take_checksum(u, err) != 0)
+    if (open_source_and_session(u, err) != 0 ||
+        dc_http_new(u->session.loop, &u->gateway.http, err) != 0 ||
+        take_checksum(u, s->checksum, err) != 0)
         return -1;
     u->awaited.session = u->gateway.session = &u->session;
     u->awaited.settings = s;
@@ -332,10 +379,12 @@ static int run_upload(struct upload *u, struct dc_err *err)
     u->gateway.ca_file = s->ca_file;
     u->gateway.insecure = s->insecure;
     u->by_forward = s->forward;
+    if (prepare_objects(u, err) != 0)
+        return -1;
+    if (s->dry_run)
+        return 0;
     u->begun_ns = u->moved_ns = dc_clock_ns();
     u->progress = (struct dc_fill_progress){0};
-    if (cli_upload_claim_find(&u->awaited, err) != 0)
-        return -1;
     copy_display_open(&u->display, u->session.loop, (enum copy_progress)s->progress);
     int rc = send_all(u, err);
     copy_display_close(&u->display, rc == 0);
@@ -357,10 +406,6 @@ enum copy_exit cli_upload(const struct cli_settings *s)
 
     if (s->forward && s->url) {
         fprintf(stderr, "decant upload: --forward cannot be combined with --url\n");
-        return COPY_EXIT_USAGE;
-    }
-    if (s->device_nodes && s->content != CLI_CONTENT_ARCHIVE) {
-        fprintf(stderr, "decant upload: --device-nodes is for --content archive\n");
         return COPY_EXIT_USAGE;
     }
     if (run_upload(&u, &err) != 0)

@@ -7,7 +7,9 @@
 #include <sys/types.h>
 
 #include "base/crypto/digest.h"
+#include "base/text/buf.h"
 #include "cli/cluster_session.h"
+#include "cli/new_pvc.h"
 #include "cli/options.h"
 #include "decant/err.h"
 #include "net/http.h"
@@ -19,7 +21,11 @@
 struct cli_upload_file {
     const char *path; /* borrowed */
     int fd;
-    uint64_t size;
+    uint64_t size;                 /* of what is sent */
+    struct dc_tar_file *directory; /* is sent instead of fd; may be NULL */
+    /* If not empty, this is sent before the file's file_size bytes, and zeros after them. */
+    struct dc_buf tar_header;
+    uint64_t file_size;
     /*
      * Size, time of change, and a checksum of its first and last bytes: the same text is the same file,
      * so that an upload that another run has begun can be gone on with.
@@ -29,6 +35,14 @@ struct cli_upload_file {
 
 /* A file or a block device that has bytes: what can be read again from any place. */
 int cli_upload_file_open(const char *path, struct cli_upload_file *ret, struct dc_err *err);
+/* Present a directory as a tar archive. */
+int cli_upload_open_directory(struct cli_session *s, const char *path,
+                              struct cli_upload_file *ret, struct dc_err *err);
+/* Buffer a pipe, or standard input for "-", in a temporary file, so that it can be sent again. */
+int cli_upload_open_stream(struct cli_session *s, const char *path, struct cli_upload_file *ret,
+                           struct dc_err *err);
+/* Present an open file as a tar archive that contains it. */
+int cli_upload_wrap_file(struct cli_upload_file *image, struct dc_err *err);
 void cli_upload_file_close(struct cli_upload_file *image); /* one of fd -1 is allowed */
 
 /* At most cap bytes at off; fewer than 1 fails, as a file that has shrunk does. */
@@ -55,8 +69,8 @@ struct cli_upload_claim {
     char *url, *token, *ca; /* as last read; ca NULL: the system's           */
     json_t *observed;       /* the Upload as it was then                         */
     bool filled;            /* the PVC already contains its data */
-    bool has_front;         /* the class of a new claim has no CSI, and so this front class */
-    char front[DC_CLASS_NAME_SIZE];
+    enum cli_content content;
+    struct cli_new_pvc pvc; /* the PVC to create, unless claim_uid is set */
 };
 
 enum cli_awaits {
@@ -65,8 +79,13 @@ enum cli_awaits {
     CLI_AWAITS_FAILED,  /* *err: the claim has failed, or cannot be waited for */
 };
 
-/* Find the claim, or make it where its size was given; and the Upload that it names. */
+/* Read the PVC and its Upload, if they exist. */
 int cli_upload_claim_find(struct cli_upload_claim *a, struct dc_err *err);
+/* Set a->content and a->pvc from the options, the existing objects and the file: upload_content.c. */
+int cli_upload_inspect(struct cli_upload_claim *a, const struct cli_upload_file *file,
+                       struct dc_err *err);
+/* Create the objects that do not exist, or print them for --dry-run. */
+int cli_upload_claim_create(struct cli_upload_claim *a, struct dc_err *err);
 /*
  * Wait until bytes are awaited, then url, token and ca are there. What it waits for is reported on
  * standard error. Until until_ns, then DC_TIMEOUT.
@@ -79,8 +98,7 @@ void cli_upload_claim_note(struct cli_upload_claim *a, const char *mark);
 int cli_upload_claim_bound(struct cli_upload_claim *a, uint64_t until_ns, struct dc_err *err);
 void cli_upload_claim_done(struct cli_upload_claim *a);
 
-/* The objects that are made. Pure; a new reference, or NULL. */
-json_t *cli_upload_make_claim(const struct cli_upload_claim *a);
+/* A new reference, or NULL if out of memory. */
 json_t *cli_upload_make_source(const struct cli_upload_claim *a);
 
 /* --- decant-gateway: gateway_client.c --- */

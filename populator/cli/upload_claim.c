@@ -16,7 +16,10 @@
 #include "base/text/secret_text.h"
 #include "base/time/clock.h"
 #include "cli/claims.h"
+#include "cli/content.h"
+#include "cli/manifests.h"
 #include "cli/wait.h"
+#include "kube/object.h"
 #include "kube/plugin.h"
 #include "runtime/names.h"
 
@@ -30,38 +33,21 @@ static int no_memory(struct dc_err *err)
 
 /* --- What is made --- */
 
-static bool is_archive(const struct cli_upload_claim *a)
-{
-    return a->settings->content == CLI_CONTENT_ARCHIVE;
-}
-
 json_t *cli_upload_make_source(const struct cli_upload_claim *a)
 {
-    return json_pack("{ss ss s{ss ss s[{ss ss ss ss}]} s{ss ss* ss*}}", "apiVersion",
-                     DC_KUBE_GROUP "/v1alpha1", "kind", "Upload", "metadata", "name", a->upload,
-                     "namespace", a->ns, "ownerReferences", "apiVersion", "v1", "kind",
-                     "PersistentVolumeClaim", "name", a->claim, "uid", a->claim_uid, "spec",
-                     "contentType", is_archive(a) ? "archive" : "kubevirt", "deviceNodes",
-                     a->settings->device_nodes ? "create" : NULL, "checksum", a->checksum);
-}
+    dc_autojson json_t *upload =
+        dc_object_new(DC_KUBE_UPLOAD, a->ns, a->upload,
+                      json_pack("{s{ss ss*}}", "spec", "contentType",
+                                a->content == CLI_CONTENT_IMAGE ? "kubevirt" : "archive",
+                                "checksum", a->checksum));
 
-json_t *cli_upload_make_claim(const struct cli_upload_claim *a)
-{
-    static const char *const access[] = {"ReadWriteOnce", "ReadWriteMany", "ReadOnlyMany",
-                                         "ReadWriteOncePod"};
-    const struct cli_settings *s = a->settings;
-    bool files = s->volume_mode == CLI_MODE_FILESYSTEM ||
-                 (s->volume_mode == CLI_MODE_AUTO && (is_archive(a) || a->has_front));
-    char size[24];
-
-    (void)snprintf(size, sizeof size, "%" PRIu64, s->size);
-    return json_pack("{ss ss s{ss ss} s{s{ss ss ss} ss ss* s[s] s{s{ss}}}}", "apiVersion", "v1",
-                     "kind", "PersistentVolumeClaim", "metadata", "name", a->claim, "namespace",
-                     a->ns, "spec", "dataSourceRef", "apiGroup", DC_KUBE_GROUP, "kind",
-                     "Upload", "name", a->upload, "volumeMode", files ? "Filesystem" : "Block",
-                     "storageClassName", a->has_front ? a->front : s->storage_class,
-                     "accessModes", access[s->access_mode], "resources", "requests", "storage",
-                     size);
+    if (a->claim_uid && !dc_json_append(json_object_get(upload, "metadata"), "ownerReferences",
+                                        json_pack("{ss ss ss ss}", "apiVersion", "v1", "kind",
+                                                  "PersistentVolumeClaim", "name", a->claim,
+                                                  "uid", a->claim_uid)))
+        return NULL;
+    return cli_add_file_options(a->settings, json_object_get(upload, "spec")) ? dc_steal(upload)
+                                                                              : NULL;
 }
 
 /* --- One request --- */
@@ -75,19 +61,15 @@ static enum dc_kube_answer get_object(struct cli_upload_claim *a, enum dc_kube_k
     return cli_ask_one(a->session, &request, ret, err);
 }
 
-static int create_object(struct cli_upload_claim *a, enum dc_kube_kind kind, json_t *object,
-                         json_t **ret, struct dc_err *err)
-{
-    dc_autojson json_t *body = object;
-    const struct dc_kube_request request = {
-        .verb = DC_KUBE_CREATE, .ref = {kind, a->ns, NULL, NULL}, .body = body};
-
-    if (!body)
-        return no_memory(err);
-    return cli_ask_one(a->session, &request, ret, err) == DC_KUBE_DONE ? 0 : -1;
-}
-
 /* --- Found or made --- */
+
+static void set_unfinished(const struct cli_upload_claim *a)
+{
+    cli_set_unfinished(a->session,
+                       "PVC %s keeps waiting for its data. Run the same command to continue, "
+                       "or cancel with:\n  kubectl delete pvc %s %s\n",
+                       a->claim, a->claim, a->session->scope);
+}
 
 static int check_claim(const struct cli_upload_claim *a, const json_t *claim,
                        struct dc_err *err)
@@ -104,28 +86,22 @@ static int check_claim(const struct cli_upload_claim *a, const json_t *claim,
     return 0;
 }
 
-static int take_claim(struct cli_upload_claim *a, json_t **ret, struct dc_err *err)
-{
-    enum dc_kube_answer got = get_object(a, DC_KUBE_PVC, a->claim, ret, err);
-
-    if (got != DC_KUBE_NOT_FOUND)
-        return got == DC_KUBE_DONE ? check_claim(a, *ret, err) : -1;
-    if (a->settings->size == 0)
-        return dc_wrap(err, "give --size to create the claim");
-    dc_err_clear(err);
-    a->upload = strdup(a->claim);
-    if (!a->upload)
-        return no_memory(err);
-    a->has_front = cli_find_front(a->session, a->settings->storage_class, a->front);
-    return create_object(a, DC_KUBE_PVC, cli_upload_make_claim(a), ret, err);
-}
-
 /* What it must be is what was asked for: it was fixed when the claim was begun. */
 static int check_upload(const struct cli_upload_claim *a, const json_t *upload,
                         struct dc_err *err)
 {
     const char *has = dc_json_text_or_empty(upload, "spec.checksum");
 
+    dc_autojson json_t *wanted = cli_upload_make_source(a);
+    const bool lacks_archive = a->content != CLI_CONTENT_IMAGE &&
+                               !dc_json_text_is(upload, "spec.contentType", "archive");
+    if (lacks_archive ||
+        (cli_has_file_options(a->settings) &&
+         !json_equal(dc_json_at(upload, "spec.files"), dc_json_at(wanted, "spec.files"))))
+        return dc_fail(
+            err, DC_PRECONDITION, 0,
+            "Upload %s already exists, and %s. Choose another name for --to", a->upload,
+            lacks_archive ? "expects a disk image" : "has another owner or other patterns");
     if (a->checksum && strcasecmp(has, a->checksum) != 0)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "Upload %s/%s %s%s, and this file is %s; it cannot be changed any more: "
@@ -135,28 +111,55 @@ static int check_upload(const struct cli_upload_claim *a, const json_t *upload,
     return 0;
 }
 
-static int take_upload(struct cli_upload_claim *a, struct dc_err *err)
-{
-    enum dc_kube_answer got = get_object(a, DC_KUBE_UPLOAD, a->upload, &a->observed, err);
-
-    if (got != DC_KUBE_NOT_FOUND)
-        return got == DC_KUBE_DONE ? check_upload(a, a->observed, err) : -1;
-    dc_err_clear(err);
-    return create_object(a, DC_KUBE_UPLOAD, cli_upload_make_source(a), &a->observed, err);
-}
-
 int cli_upload_claim_find(struct cli_upload_claim *a, struct dc_err *err)
 {
     dc_autojson json_t *claim = NULL;
 
-    if (take_claim(a, &claim, err) != 0)
+    if ((!a->settings->dry_run &&
+         cli_get_optional(a->session, DC_KUBE_PVC, a->claim, &claim, err) != 0) ||
+        (claim && check_claim(a, claim, err) != 0))
         return -1;
-    free(a->upload);
-    a->upload = strdup(dc_claim_source_name(claim));
-    a->claim_uid = strdup(dc_json_text_or_empty(claim, "metadata.uid"));
-    if (!a->upload || !a->claim_uid)
+    a->upload = strdup(claim ? dc_claim_source_name(claim) : a->claim);
+    a->claim_uid = claim ? strdup(dc_uid(claim)) : NULL;
+    if (!a->upload || (claim && !a->claim_uid))
         return no_memory(err);
-    return take_upload(a, err);
+    if (!a->settings->dry_run &&
+        cli_get_optional(a->session, DC_KUBE_UPLOAD, a->upload, &a->observed, err) != 0)
+        return -1;
+    return claim ? 0 : cli_await_orphan(a->session, DC_KUBE_UPLOAD, &a->observed, err);
+}
+
+static int create_claim(struct cli_upload_claim *a, struct dc_err *err)
+{
+    dc_autojson json_t *claim = cli_make_pvc(a->settings, a->ns, &a->pvc),
+                       *upload = cli_upload_make_source(a), *created = NULL;
+    const struct cli_manifest manifests[] = {{DC_KUBE_UPLOAD, upload}, {DC_KUBE_PVC, claim}};
+
+    if (a->settings->dry_run)
+        return cli_print_manifests(a->session, manifests, DC_LEN(manifests), err);
+    if (cli_create_manifest(a->session, manifests[1], &created, err) != 0)
+        return -1;
+    set_unfinished(a);
+    a->claim_uid = strdup(dc_uid(created));
+    return a->claim_uid ? 0 : no_memory(err);
+}
+
+int cli_upload_claim_create(struct cli_upload_claim *a, struct dc_err *err)
+{
+    if ((a->observed && check_upload(a, a->observed, err) != 0) ||
+        (!a->claim_uid && create_claim(a, err) != 0))
+        return -1;
+    if (a->observed || a->settings->dry_run)
+        return 0;
+    dc_autojson json_t *upload = cli_upload_make_source(a);
+    if (cli_create_manifest(a->session, (struct cli_manifest){DC_KUBE_UPLOAD, upload},
+                            &a->observed, err) != 0)
+        return -1;
+    if (cli_has_file_options(a->settings) && !dc_json_at(a->observed, "spec.files"))
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "Uploads in this cluster do not support an owner or patterns. Upgrade "
+                       "Decant and its CRDs");
+    return 0;
 }
 
 /* --- Ready --- */
@@ -256,6 +259,7 @@ static enum cli_progress check_ready(void *arg, struct dc_buf *state, struct dc_
     if (bound == CLI_FAILED || a->filled)
         return bound == CLI_FAILED ? CLI_FAILED : CLI_DONE;
     if (dc_json_text_is(ready, "status", "True")) {
+        set_unfinished(a);
         a->failed = false;
         dc_buf_reset(state);
         return take_access(a, state, err);

@@ -153,28 +153,35 @@ static void no_images(void **state)
 
 static void objects(void **state)
 {
-    struct cli_settings s = {.size = 1 << 20, .storage_class = "fast"};
+    struct cli_settings s = {.claim = "disk"};
     char claim_name[] = "disk", uid[] = "u-1";
-    struct cli_upload_claim a = {
-        .settings = &s, .ns = "shop", .claim = "disk", .upload = claim_name, .claim_uid = uid};
+    struct cli_upload_claim a = {.settings = &s,
+                                 .ns = "shop",
+                                 .claim = "disk",
+                                 .upload = claim_name,
+                                 .claim_uid = uid,
+                                 .content = CLI_CONTENT_IMAGE,
+                                 .pvc = {DC_KUBE_UPLOAD, "fast", true, 1 << 20}};
 
     (void)state;
-    dc_autojson json_t *claim = cli_upload_make_claim(&a);
+    dc_autojson json_t *claim = cli_make_pvc(&s, a.ns, &a.pvc);
     assert_string_equal(dc_json_str(claim, "spec.dataSourceRef.kind"), "Upload");
     assert_string_equal(dc_json_str(claim, "spec.volumeMode"), "Block");
     assert_string_equal(dc_json_str(claim, "spec.storageClassName"), "fast");
-    assert_string_equal(dc_json_str(claim, "spec.resources.requests.storage"), "1048576");
+    assert_string_equal(dc_json_str(claim, "spec.resources.requests.storage"), "1Mi");
+    assert_string_equal(dc_json_annotation(claim, DC_NOTE_IMMEDIATE), "true");
     dc_autojson json_t *upload = cli_upload_make_source(&a);
     assert_null(dc_json_str(upload, "spec.checksum"));
     assert_string_equal(dc_json_str(upload, "spec.contentType"), "kubevirt");
     assert_null(dc_json_str(upload, "spec.deviceNodes"));
 
-    s.content = CLI_CONTENT_ARCHIVE;
+    a.content = CLI_CONTENT_ARCHIVE;
     s.device_nodes = true;
-    s.storage_class = NULL;
+    a.pvc = (struct cli_new_pvc){.source_kind = DC_KUBE_UPLOAD, .bytes = 1};
     s.access_mode = 1;
     a.checksum = "md5:x";
-    dc_autojson json_t *tree = cli_upload_make_claim(&a), *archive = cli_upload_make_source(&a);
+    dc_autojson json_t *tree = cli_make_pvc(&s, a.ns, &a.pvc),
+                       *archive = cli_upload_make_source(&a);
     assert_string_equal(dc_json_str(tree, "spec.volumeMode"), "Filesystem");
     assert_null(dc_json_str(tree, "spec.storageClassName"));
     assert_string_equal(
