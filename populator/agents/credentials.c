@@ -248,17 +248,35 @@ static int take_docker_login(struct dc_credentials *c, const struct dc_need *nee
     return dc_wrap(err, "Secret %s (spec.registry.secretRef)", need->name);
 }
 
-/* Of temporary keys: a header that is signed like the others. Its name comes from S3's API reference. */
-static int take_token(struct dc_credentials *c, const struct dc_need *need, const json_t *coded,
-                      struct dc_err *err)
+/* The keys under which a Secret can hold credentials, in order of precedence. */
+static const struct key_names {
+    const char *user, *password, *token;
+} key_names[] = {
+    {"accessKeyId", "secretKey", "sessionToken"},
+    {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"},
+    {"username", "password", "sessionToken"}, /* type kubernetes.io/basic-auth */
+};
+
+static const struct key_names *find_key_names(const json_t *data)
 {
+    for (size_t i = 0; i < DC_LEN(key_names); i++)
+        if (dc_json_str(data, key_names[i].user) && dc_json_str(data, key_names[i].password))
+            return &key_names[i];
+    return NULL;
+}
+
+/* Of temporary keys: a header that is signed like the others. Its name comes from S3's API reference. */
+static int take_token(struct dc_credentials *c, const struct dc_need *need, const json_t *data,
+                      const char *key, struct dc_err *err)
+{
+    const json_t *coded = json_object_get(data, key);
     DC_AUTO(dc_secret_free) char *token = NULL;
 
     if (!coded || !need->is_of_s3)
         return 0;
     if (secret_line(coded, &token, err) != 0)
-        return dc_wrap(err, "Secret %s (%s.secretRef), key sessionToken", need->name,
-                       field_of(need));
+        return dc_wrap(err, "Secret %s (%s.secretRef), key %s", need->name, field_of(need),
+                       key);
     char *line = dc_asprintf("x-amz-security-token: %s", token);
     if (!line)
         return dc_fail(err, DC_NO_MEMORY, 0, "Secret %s", need->name);
@@ -299,29 +317,30 @@ static int take_hub_token(struct dc_credentials *c, const struct dc_need *need,
 static int take_login(struct dc_credentials *c, const struct dc_need *need, const json_t *data,
                       struct dc_err *err)
 {
-    const json_t *user = json_object_get(data, "accessKeyId");
-    const json_t *password = json_object_get(data, "secretKey");
+    const struct key_names *keys = find_key_names(data);
     const json_t *docker = need->image ? json_object_get(data, DC_DOCKER_KEY) : NULL;
 
     if (strcmp(field_of(need), "spec.gcs") == 0)
         return take_google_key(c, need, json_object_get(data, "credentials.json"), err);
     if (strcmp(field_of(need), "spec.huggingFace") == 0)
         return take_hub_token(c, need, json_object_get(data, "token"), err);
-    if (!docker && (!json_is_string(user) || !json_is_string(password)))
-        return dc_fail(err, DC_NOT_FOUND, 0,
-                       "Secret %s (%s.secretRef) needs the keys accessKeyId and secretKey%s",
-                       need->name, field_of(need), need->image ? ", or " DC_DOCKER_KEY : "");
+    if (!docker && !keys)
+        return dc_fail(
+            err, DC_NOT_FOUND, 0,
+            "Secret %s (%s.secretRef) needs the keys accessKeyId and secretKey, or username "
+            "and password, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY%s",
+            need->name, field_of(need), need->image ? ", or " DC_DOCKER_KEY : "");
     dc_secret_free(&c->user);
     dc_secret_free(&c->password);
     if (docker)
         return take_docker_login(c, need, docker, err);
-    if (secret_line(user, &c->user, err) != 0)
-        return dc_wrap(err, "Secret %s (%s.secretRef), key accessKeyId", need->name,
-                       field_of(need));
-    if (secret_line(password, &c->password, err) != 0)
-        return dc_wrap(err, "Secret %s (%s.secretRef), key secretKey", need->name,
-                       field_of(need));
-    return take_token(c, need, json_object_get(data, "sessionToken"), err);
+    if (secret_line(json_object_get(data, keys->user), &c->user, err) != 0)
+        return dc_wrap(err, "Secret %s (%s.secretRef), key %s", need->name, field_of(need),
+                       keys->user);
+    if (secret_line(json_object_get(data, keys->password), &c->password, err) != 0)
+        return dc_wrap(err, "Secret %s (%s.secretRef), key %s", need->name, field_of(need),
+                       keys->password);
+    return take_token(c, need, data, keys->token, err);
 }
 
 static int take_age_key(struct dc_credentials *c, const struct dc_need *need,

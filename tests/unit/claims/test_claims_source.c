@@ -301,6 +301,29 @@ static void test_temporary_keys_of_backups(void **state)
     dc_credentials_done(&c);
 }
 
+static void test_other_key_names(void **state)
+{
+    static const char *const names[][3] = {
+        {"username", "password", "sessionToken"},
+        {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"}};
+    const struct dc_need need = {.kind = DC_NEEDS_LOGIN, .name = "s", .is_of_s3 = true};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(names); i++) {
+        dc_autojson json_t *secret =
+            json_pack("{s{ss ss ss}}", "data", names[i][0], "bWU=", names[i][1],
+                      "cHc=", names[i][2], "VA==");
+        struct dc_credentials c = {0};
+        struct dc_err err = {0};
+
+        assert_int_equal(dc_credentials_take(&c, &need, secret, &err), 0);
+        assert_string_equal(c.user, "me");
+        assert_string_equal(c.password, "pw");
+        assert_string_equal(c.header[0], "x-amz-security-token: T");
+        dc_credentials_done(&c);
+    }
+}
+
 /* A file of a web server, with another url. */
 static void test_s3(void **state)
 {
@@ -622,6 +645,7 @@ int main(void)
         cmocka_unit_test(test_registry),
         cmocka_unit_test(test_proxy),
         cmocka_unit_test(test_s3),
+        cmocka_unit_test(test_other_key_names),
         cmocka_unit_test(test_temporary_keys_of_backups),
         cmocka_unit_test(test_gcs),
         cmocka_unit_test(test_needs),
