@@ -6,7 +6,7 @@ decant_room(base CONVERSION
         program/complete.c program/help.c program/opts.c program/startup.c program/widen.c
         system/broker.c system/child.c system/file_system.c system/files.c system/memory.c
         system/own_program.c system/thread.c
-        text/base64.c text/buf.c text/json.c text/plain_text.c text/text.c text/text_list.c
+        text/base64.c text/buf.c text/json.c text/pasted_key.c text/plain_text.c text/text.c text/text_list.c
         time/backoff.c time/clock.c time/retention.c time/time_zone.c
         volume/claim_size.c volume/pattern.c volume/sink.c volume/stage.c
     LINK PkgConfig::JANSSON PkgConfig::OPENSSL Threads::Threads)

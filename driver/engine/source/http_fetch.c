@@ -7,6 +7,7 @@
 
 #include "base/err.h"
 #include "base/num.h"
+#include "base/text/pasted_key.h"
 #include "base/time/clock.h"
 #include "decant/log.h"
 #include "net/call.h"
@@ -465,6 +466,7 @@ static void on_done(void *arg, int status, const struct dc_err *err)
         ask_elsewhere(s);
         return;
     }
+    dc_explain_pasted_key(s->spec.spec.user, s->spec.spec.password, &why);
     if (s->src.renamed && source_http_fall_back(s))
         return;
     if (s->moves && can_move(s)) {

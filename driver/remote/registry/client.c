@@ -10,6 +10,7 @@
 #include "base/err.h"
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "base/text/pasted_key.h"
 #include "base/text/secret_text.h"
 #include "net/call.h"
 #include "net/url.h"
@@ -120,12 +121,15 @@ static int check_status(const struct dc_registry_client *c, struct dc_err *err)
         return fail_foreign_denial(image, c->foreign.url, status, err);
     if (status == 401 && c->asked == ASKED_DOCUMENT && c->call.foreign_url)
         return fail_foreign_denial(image, c->call.foreign_url, status, err);
-    if ((status == 401 || status == 403) && user)
-        return dc_fail_http(
+    if ((status == 401 || status == 403) && user) {
+        (void)dc_fail_http(
             err, DC_DENIED, status,
             "%s: the registry denies access to the user %.64s (%d); check the user "
             "name, the password and the permissions",
             image, user, status);
+        dc_explain_pasted_key(user, c->access.password, err);
+        return -1;
+    }
     if (status == 401 || status == 403)
         return dc_fail_http(
             err, DC_DENIED, status,

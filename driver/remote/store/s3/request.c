@@ -12,6 +12,7 @@
 #include "base/err.h"
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "base/text/pasted_key.h"
 #include "base/time/clock.h"
 #include "bucket/client.h"
 #include "bucket/object_url.h"
@@ -312,6 +313,7 @@ bool s3_explain_refusal(struct dc_call *http, struct dc_err *err)
         explain_status(s, err);
         dc_refusal_explain(&s->refusal, name, dc_bucket_has_login(bucket), err);
     }
+    dc_explain_pasted_key(bucket->login->user, bucket->login->password, err);
     if (http->status == S3_NOT_IMPLEMENTED)
         err->sys = DC_HTTP_LASTING;
     return false;
