@@ -28,7 +28,8 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            A copy of another claim or of a VolumeSnapshot. A claim refers to it in dataSourceRef.
+            A Clone populates a PVC with a copy of another PVC or of a VolumeSnapshot. The new PVC references it
+            in dataSourceRef.
           required: [spec]
           properties:
             spec:
@@ -37,7 +38,7 @@ spec:
               properties:
                 source:
                   type: object
-                  description: What to clone.
+                  description: The PVC or VolumeSnapshot to copy.
                   required: [kind, name]
                   properties:
                     kind:
@@ -49,8 +50,8 @@ spec:
                       minLength: 1
                       maxLength: 63
                       description: >-
-                        Namespace of the source. Another namespace than that of the Clone needs a
-                        ReferenceGrant there. Default: the namespace of the Clone.
+                        Namespace of the source. Cloning across namespaces requires a ReferenceGrant in the
+                        source's namespace. Default: the namespace of the Clone.
                       x-kubernetes-validations:
                         - rule: "self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')"
                           messageExpression: >-
@@ -69,26 +70,27 @@ spec:
                 cache:
                   type: object
                   description: >-
-                    Keep a clone in a hidden volume, and make further claims from that. Only for a source that is
-                    not written any more, such as a snapshot or a golden image. {} is enough.
+                    Keeps a copy in a volume that Decant manages, and clones later PVCs from it. Use it only for
+                    a source that does not change, such as a snapshot or a golden image. Set it to {} to enable
+                    the cache.
                   properties:
                     spares:
                       type: integer
                       minimum: 0
                       maximum: 100
                       description: >-
-                        Filled volumes to keep ready beside each cached one. A claim of the same class and size
-                        is bound to one at once. Default: 0.
+                        Number of populated volumes to keep ready for each cached volume. A new PVC with the
+                        same StorageClass and size binds to one immediately. Default: 0.
                 preallocation:
                   type: boolean
                   description: >-
-                    Allocate all the space of the disk: that of disk.img, or all of a Block volume, whose zeros are
-                    written. The data is copied.
+                    Allocate all space for disk.img, or write zeros to all unused space of a Block volume.
+                    Decant then copies the data instead of using a CSI clone.
                 strategy:
                   type: string
                   enum: [csi, copy]
                   description: >-
-                    How to clone. csi: the CSI driver clones the volume, which needs the same driver
-                    and volumeMode, and support for snapshots. copy: Decant copies the data; if the
-                    source is in use, from a snapshot. The Population of the claim shows which one was
-                    used and why. Default: csi if possible, otherwise copy.
+                    How to clone. csi: the CSI driver clones the volume, which requires snapshot support, and
+                    the same driver and volumeMode for both volumes. copy: Decant copies the data, from a
+                    snapshot if the source is in use. The PVC's Population reports which strategy was used and
+                    why. Default: csi if possible, otherwise copy.

@@ -37,14 +37,15 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            A source from which claims are filled. A claim refers to it in dataSourceRef; several claims
-            may use the same Import. Changing the spec starts unfinished fills over.
+            An Import describes remote data with which to populate PVCs. A PVC references it in dataSourceRef,
+            and many PVCs can use the same Import. Changing the spec restarts unfinished imports.
           required: [spec]
           properties:
             spec:
               type: object
               description: >-
-                Name exactly one source: http, s3, gcs, registry, huggingFace, nbd, backup or blank; or several in folders.
+                Specify exactly one source (http, s3, gcs, registry, huggingFace, nbd, backup or blank), or list
+                several in folders.
               x-kubernetes-validations:
                 - rule: >-
                     has(self.http) || has(self.s3) || has(self.gcs) || has(self.registry) ||
@@ -125,41 +126,48 @@ spec:
                   enum: [kubevirt, archive, files]
                   default: kubevirt
                   description: >-
-                    What the source contains. kubevirt: a disk image (raw, qcow2, VMDK, VDI, VHD or
-                    VHDX, optionally compressed, or in a tar, OVA or zip), written to the block device,
-                    or to the file disk.img in a Filesystem volume. archive: a tar archive, unpacked
-                    into a Filesystem volume. files: the files of a folder in a bucket, of a model or data set, or of
-                    an OCI artifact or image, copied into a Filesystem volume.
+                    What the source contains. kubevirt: a disk image (raw, qcow2, VMDK, VDI, VHD or VHDX,
+                    optionally compressed or inside a tar, OVA or zip), which is written to a Block volume, or
+                    to disk.img on a Filesystem volume. archive: a tar or zip archive, which is extracted onto a
+                    Filesystem volume. files: a bucket prefix, a model, a data set, an OCI artifact or image, or
+                    one file on a web server, which is copied to a Filesystem volume.
                 files:
                   type: object
-                  description: With contentType files, which files are taken, and whose they are.
+                  description: >-
+                    Selects files, and sets their owner and permissions. Does not apply to disk images.
                   properties:
                     include:
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
                       description: >-
-                        Take only the files whose path matches one of these patterns, such as "*.json" or "onnx/". The
-                        wildcard * matches slashes too. A pattern that matches no file is an error. Default: all files.
+                        Copy only files whose path matches one of these patterns, such as "*.json" or "onnx/".
+                        The wildcard * also matches slashes. A pattern that matches no file is an error.
+                        Default: all files.
                       items: {type: string, minLength: 1, maxLength: 1024}
                     exclude:
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
-                      description: Leave out the files whose path matches one of these patterns, also if they are included.
+                      description: >-
+                        Skip files whose path matches one of these patterns, even if they are included.
                       items: {type: string, minLength: 1, maxLength: 1024}
                     owner:
                       type: object
-                      description: "Owner of the files, the folders and the top directory of the volume. Default: root."
+                      description: >-
+                        Owner of all files and directories, including the volume's root directory. Default: the
+                        owners in a tar archive, otherwise root.
                       required: [uid, gid]
                       properties:
-                        uid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Number of the user.}
-                        gid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Number of the group.}
+                        uid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Numeric user ID.}
+                        gid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Numeric group ID.}
                     fileMode:
                       type: integer
                       minimum: 1
                       maximum: 511
-                      description: "Permissions of the files as a number: 288 is 0440. Default: 0644."
+                      description: >-
+                        File permissions, such as 0440 in YAML or 288 in JSON. Default: as in the archive,
+                        otherwise 0644.
                       x-kubernetes-validations:
                         - rule: "!(self in [400, 440, 444])"
                           message: this number is decimal, and would make the files writable; write 0400, 0440 or 0444, with the zero
@@ -167,7 +175,9 @@ spec:
                       type: integer
                       minimum: 448
                       maximum: 2047
-                      description: "Permissions of the folders and the top directory as a number: 488 is 0750. Default: 0755 for the folders."
+                      description: >-
+                        Permissions of all directories, including the volume's root directory, such as 0750 in
+                        YAML or 488 in JSON. Default: as in the archive, otherwise 0755.
                       x-kubernetes-validations:
                         - rule: self % 512 >= 448
                           message: the owner needs all permissions for directories, as in 0750
@@ -177,7 +187,9 @@ spec:
                   maxItems: 8
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [name]
-                  description: With contentType files, several sources, each of which fills one folder of the volume.
+                  description: >-
+                    Combines several sources, each in its own directory on the volume. Requires contentType
+                    files.
                   items:
                     type: object
                     required: [name]
@@ -189,10 +201,12 @@ spec:
                         type: string
                         maxLength: 255
                         pattern: ^[A-Za-z0-9_-][A-Za-z0-9._-]*$
-                        description: Name of the folder in the top directory of the volume.
+                        description: Name of the directory to create in the root of the volume.
                       files:
                         type: object
-                        description: Which files of this source are taken. Owner and modes are those of spec.files.
+                        description: >-
+                          Selects the files to copy from this source. Owner and permissions are set in
+                          spec.files.
                         properties:
                           include:
                             type: array
@@ -208,7 +222,7 @@ spec:
                             items: {type: string, minLength: 1, maxLength: 1024}
                       s3:
                         type: object
-                        description: A folder in Amazon S3 or a compatible store.
+                        description: A prefix in Amazon S3 or a compatible object store.
                         required: [url]
                         x-kubernetes-validations:
                           - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
@@ -229,7 +243,7 @@ spec:
                           certConfigMap: {type: string, minLength: 1, maxLength: 253, description: As in spec.s3.}
                       gcs:
                         type: object
-                        description: A folder in Google Cloud Storage.
+                        description: A prefix in Google Cloud Storage.
                         required: [url]
                         x-kubernetes-validations:
                           - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
@@ -240,7 +254,7 @@ spec:
                           serviceAccountName: {type: string, minLength: 1, maxLength: 253, description: As in spec.gcs.}
                       registry:
                         type: object
-                        description: An OCI artifact, or an image whose files are taken.
+                        description: An OCI artifact or a container image from which to copy files.
                         required: [url]
                         properties:
                           url: {type: string, minLength: 1, maxLength: 2048, description: As in spec.registry.}
@@ -266,15 +280,14 @@ spec:
                   type: string
                   enum: [refuse, create]
                   description: >-
-                    With contentType archive: what to do if the archive contains device nodes or
-                    FIFOs, such as the /dev of a root file system. refuse: do not fill the claim.
-                    create: create them in the volume. Default: refuse.
+                    How to handle device nodes and FIFOs in an archive, such as those in /dev of a root file
+                    system. refuse: fail without populating the PVC. create: create them on the volume. Default:
+                    refuse.
                 exact:
                   type: object
                   description: >-
-                    The source is the export of a volume, and is imported as described here: nothing is
-                    concluded from its content. A VolumeExport has the values in status.contents, and
-                    writes them into its manifests.
+                    Imports an exported volume exactly as described here, without detecting its format. A
+                    VolumeExport reports these values in status.contents, and includes them in its manifests.
                   x-kubernetes-validations:
                     - rule: "!has(self.format) || self.format == 'raw' || !has(self.compression) || self.compression == 'none'"
                       message: a qcow2 file of an export is not compressed; remove compression
@@ -289,42 +302,44 @@ spec:
                       type: string
                       enum: [raw, qcow2]
                       description: >-
-                        Format of the disk. raw: its bytes, even if they look like an image or an
+                        Format of the disk. raw: copy the bytes unchanged, even if they look like an image or an
                         archive. Default: raw.
                     size:
                       type: integer
                       format: int64
                       minimum: 1
                       description: >-
-                        Size of the disk in bytes; a source of another size is refused. In a Filesystem
-                        volume, disk.img gets this size and does not grow to that of the claim.
+                        Size of the disk in bytes. A source of any other size is rejected. On a Filesystem
+                        volume, disk.img keeps this size instead of growing to the size of the PVC.
                     file:
                       type: object
-                      description: "Owner, permissions and time of disk.img. Default: 107:107 and 0660, for KubeVirt."
+                      description: >-
+                        Owner, permissions and modification time of disk.img. Default: 107:107 and 0660, for
+                        KubeVirt.
                       required: [uid, gid, mode, mtime]
                       properties: &stat
-                        uid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Number of the user.}
-                        gid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Number of the group.}
+                        uid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Numeric user ID.}
+                        gid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Numeric group ID.}
                         mode: {type: integer, minimum: 0, maximum: 4095, description: "Permissions as a number: 420 is 0644."}
-                        mtime: {type: integer, format: int64, description: Time of the last change in seconds since 1970.}
-                        mtimeNanoseconds: {type: integer, minimum: 0, maximum: 999999999, description: Its fraction.}
+                        mtime: {type: integer, format: int64, description: Modification time in seconds since 1970.}
+                        mtimeNanoseconds: {type: integer, minimum: 0, maximum: 999999999, description: Fractional part of mtime in nanoseconds.}
                     directory:
                       type: object
-                      description: The same of the top directory of the volume.
+                      description: Owner, permissions and modification time of the volume's root directory.
                       required: [uid, gid, mode, mtime]
                       properties: *stat
                     verify:
                       type: boolean
                       description: >-
-                        Read the disk, or the content of each file, back from the volume. The claim is bound only if that
-                        is what was written.
+                        Read the disk or the files back from the volume, and bind the PVC only if they match
+                        what was written.
                 checksum:
                   type: string
                   maxLength: 512
                   description: >-
-                    Expected checksum of the served file, before decompression: ALGORITHM:HEX with
-                    md5, sha1, sha256 or sha512, or a line as printed by sha256sum and similar
-                    tools. The claim is bound only if it matches.
+                    Expected checksum of the served file, before decompression: ALGORITHM:HEX with md5, sha1,
+                    sha256 or sha512, or a line as printed by sha256sum and similar tools. The PVC is bound only
+                    if it matches.
                   x-kubernetes-validations:
                     - rule: >-
                         self.matches('^(md5|sha1|sha256|sha512):') ||
@@ -356,22 +371,22 @@ spec:
                   type: object
                   required: [secretRef]
                   description: >-
-                    The source is a backup that Decant has encrypted; anything else is refused. A checksum is that of
-                    the encrypted file or index.
+                    Decrypts a backup that Decant has encrypted. Any other source is rejected. If you set
+                    checksum, it applies to the encrypted file or index.
                   properties:
                     secretRef:
                       type: string
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        Name of a Secret in this namespace whose entry key has age identities, one of which has
-                        encrypted the backup.
+                        Name of a Secret in this namespace. Its entry "key" must contain the age identity that
+                        encrypted the backup, and may contain others.
                 checksumFile:
                   type: string
                   maxLength: 255
                   description: >-
-                    Instead of checksum, the name of a file with it in the folder of the image, such as
-                    SHA256SUMS. It is read with the credentials of the image.
+                    Name of a checksum file in the same directory as the image, such as SHA256SUMS. It is read
+                    with the same credentials. Cannot be combined with checksum.
                   x-kubernetes-validations:
                     - rule: self.matches('^[A-Za-z0-9_-][A-Za-z0-9._-]*$')
                       message: >-
@@ -380,21 +395,21 @@ spec:
                 cache:
                   type: object
                   description: >-
-                    Keep the image in a hidden volume, and clone further claims from that as long as the source
-                    says that it is unchanged. {} is enough.
+                    Keeps a copy in a volume that Decant manages, and clones later PVCs from it while the source
+                    is unchanged. Set it to {} to enable the cache.
                   properties:
                     spares:
                       type: integer
                       minimum: 0
                       maximum: 100
                       description: >-
-                        Filled volumes to keep ready beside each cached one. A claim of the same class and size
-                        is bound to one at once. Default: 0.
+                        Number of populated volumes to keep ready for each cached volume. A new PVC with the
+                        same StorageClass and size binds to one immediately. Default: 0.
                 preallocation:
                   type: boolean
                   description: >-
-                    Allocate all the space of the disk: that of disk.img, or all of a Block volume, whose zeros are
-                    written. Not for archives.
+                    Allocate all space for disk.img, or write zeros to all unused space of a Block volume.
+                    Applies only to disk images.
                 http:
                   type: object
                   description: A file on a web server.
@@ -428,15 +443,15 @@ spec:
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        Name of a Secret in this namespace with the keys accessKeyId (user name) and
-                        secretKey (password).
+                        Name of a Secret in this namespace for basic authentication, with the keys username and
+                        password, or accessKeyId and secretKey.
                     certConfigMap:
                       type: string
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        Name of a ConfigMap in this namespace with the PEM certificates of the
-                        authorities to trust, instead of the system's.
+                        Name of a ConfigMap in this namespace with PEM-encoded CA certificates to trust instead
+                        of the system's CAs.
                     insecureSkipVerify:
                       type: boolean
                       description: >-
@@ -473,7 +488,9 @@ spec:
                       items: {type: string, minLength: 1, maxLength: 253}
                 s3:
                   type: object
-                  description: An object in Amazon S3 or a compatible store; with contentType files, a folder there.
+                  description: >-
+                    An object in Amazon S3 or a compatible store. With contentType files, all objects under a
+                    prefix.
                   required: [url]
                   x-kubernetes-validations:
                     - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
@@ -508,26 +525,28 @@ spec:
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        Name of a Secret in this namespace with the keys accessKeyId and secretKey,
-                        and sessionToken for temporary keys. Public objects need none.
+                        Name of a Secret in this namespace with the keys accessKeyId, secretKey and optionally
+                        sessionToken, or AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally
+                        AWS_SESSION_TOKEN. Not required for public objects.
                     serviceAccountName:
                       type: string
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        Name of a ServiceAccount in this namespace to log in as, in place of secretRef. Its
-                        annotation eks.amazonaws.com/role-arn names the role. The namespace has to bind
-                        the role decant-logins.
+                        Name of a ServiceAccount in this namespace to authenticate as, instead of secretRef. Its
+                        annotation eks.amazonaws.com/role-arn specifies the IAM role. Requires a RoleBinding for
+                        the ClusterRole decant-logins.
                     certConfigMap:
                       type: string
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        Name of a ConfigMap in this namespace with the PEM certificates of the
-                        authorities to trust, instead of the system's.
+                        Name of a ConfigMap in this namespace with PEM-encoded CA certificates to trust instead
+                        of the system's CAs.
                 gcs:
                   type: object
-                  description: An object in Google Cloud Storage; with contentType files, a folder there.
+                  description: >-
+                    An object in Google Cloud Storage. With contentType files, all objects under a prefix.
                   required: [url]
                   x-kubernetes-validations:
                     - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
@@ -560,21 +579,21 @@ spec:
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        Name of a Secret in this namespace with the key of a service account, in
-                        credentials.json. Public objects need none.
+                        Name of a Secret in this namespace with a service account key in credentials.json. Not
+                        required for public objects.
                     serviceAccountName:
                       type: string
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        Name of a ServiceAccount in this namespace to log in as, in place of secretRef. Its
-                        annotation iam.gke.io/gcp-service-account may name a service account of Google. The
-                        namespace has to bind the role decant-logins.
+                        Name of a ServiceAccount in this namespace to authenticate as, instead of secretRef. Its
+                        annotation iam.gke.io/gcp-service-account can specify a Google service account. Requires
+                        a RoleBinding for the ClusterRole decant-logins.
                 registry:
                   type: object
                   description: >-
-                    A disk in a container image (containerDisk): the one file below /disk/. With contentType files, an OCI
-                    artifact, or an image whose files are taken.
+                    A container image with a disk in /disk/ (a containerDisk). With contentType files, an OCI
+                    artifact or a container image from which to copy files.
                   required: [url]
                   properties:
                     url:
@@ -602,16 +621,15 @@ spec:
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        Name of a Secret in this namespace: one of type
-                        kubernetes.io/dockerconfigjson, as in imagePullSecrets, or one with the
-                        keys accessKeyId (user name) and secretKey (password).
+                        Name of an image pull Secret in this namespace, or of a Secret with the keys username
+                        and password, or accessKeyId and secretKey.
                     certConfigMap:
                       type: string
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        Name of a ConfigMap in this namespace with the PEM certificates of the
-                        authorities to trust, instead of the system's.
+                        Name of a ConfigMap in this namespace with PEM-encoded CA certificates to trust instead
+                        of the system's CAs.
                     platform:
                       type: object
                       description: >-
@@ -633,7 +651,7 @@ spec:
                         or of a layer of an OCI artifact.
                 huggingFace:
                   type: object
-                  description: A model or data set on a Hugging Face hub. It needs contentType files.
+                  description: A model or data set on a Hugging Face hub. Requires contentType files.
                   required: [url]
                   properties:
                     url:
@@ -641,8 +659,8 @@ spec:
                       minLength: 1
                       maxLength: 512
                       description: >-
-                        hf://OWNER/NAME or hf://datasets/OWNER/NAME, optionally with @REVISION: a branch, a tag or a
-                        commit. Without it, the branch main is taken.
+                        hf://OWNER/NAME or hf://datasets/OWNER/NAME. Append @REVISION to select a branch, tag or
+                        commit other than main.
                       x-kubernetes-validations:
                         - rule: self.matches(r'^hf://(datasets/|models/)?[\w.-]+/[\w.-]+(@\S+)?$')
                           message: url cannot be used; expected hf://OWNER/NAME or hf://datasets/OWNER/NAME, optionally with @REVISION
@@ -658,23 +676,25 @@ spec:
                       type: string
                       enum: [plain, hubCache]
                       description: >-
-                        plain: the files are at the top of the volume. hubCache: they are where programs look for them
-                        if HF_HUB_CACHE is the volume. Default: plain.
+                        Directory layout on the volume. plain: the files are in the root directory. hubCache:
+                        the layout that Hugging Face libraries expect in HF_HUB_CACHE. Default: plain.
                     secretRef:
                       type: string
                       minLength: 1
                       maxLength: 253
-                      description: Name of a Secret in this namespace with the key token. Public repositories need none.
+                      description: >-
+                        Name of a Secret in this namespace with the key token. Not required for public
+                        repositories.
                     certConfigMap:
                       type: string
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        Name of a ConfigMap in this namespace with the PEM certificates of the
-                        authorities to trust, instead of the system's.
+                        Name of a ConfigMap in this namespace with PEM-encoded CA certificates to trust instead
+                        of the system's CAs.
                 nbd:
                   type: object
-                  description: An export of an NBD server. Nobody may write to it during the import.
+                  description: An export on an NBD server. It must not be modified during the import.
                   required: [url]
                   properties:
                     url:
@@ -693,13 +713,13 @@ spec:
                       minLength: 1
                       maxLength: 253
                       description: >-
-                        Name of a ConfigMap in this namespace with the PEM certificates of the
-                        authorities to trust, instead of the system's.
+                        Name of a ConfigMap in this namespace with PEM-encoded CA certificates to trust instead
+                        of the system's CAs.
                 backup:
                   type: object
                   description: >-
-                    The latest backup that a scheduled VolumeExport has stored. Each claim chooses it when it is
-                    filled. The key of encrypted backups is in decryption.
+                    Restores the latest backup stored by a scheduled VolumeExport. The backup is selected when
+                    each PVC is populated. For encrypted backups, also set decryption.
                   required: [url, schedule]
                   x-kubernetes-validations:
                     - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
@@ -727,11 +747,12 @@ spec:
                       type: string
                       maxLength: 253
                       pattern: '^[a-z0-9][-.a-z0-9]*$'
-                      description: "Name of the claim in the backup. Default: that of the claim that is filled."
+                      description: >-
+                        Name of the PVC in the backup. Default: the name of the PVC being populated.
                     asOf:
                       type: string
                       format: date-time
-                      description: Take the latest backup whose snapshot is not later than this.
+                      description: Restore the latest backup whose snapshot was taken at or before this time.
                     name:
                       type: string
                       maxLength: 253
@@ -754,14 +775,13 @@ spec:
                 blank:
                   type: object
                   description: >-
-                    No image: the volume contains only zeros, or an empty file system. Written as
-                    blank: {}
+                    Creates a volume that contains only zeros, or an empty file system. Set it to {}.
             status:
               type: object
               default: {observedGeneration: 0} # so that a new object does not look healthy
               description: >-
-                What Decant found out about the source. Written for each new spec, whether or not a claim
-                refers to the Import.
+                The result of inspecting the source. Updated whenever the spec changes, even if no PVC
+                references the Import.
               properties:
                 observedGeneration:
                   type: integer
@@ -782,69 +802,71 @@ spec:
                   type: string
                   maxLength: 1024
                   description: >-
-                    What tells this version of the source from another one: its ETag, its date, the digest
-                    of a container image, the commit of a model, or the checksum of the list of a folder.
+                    Identifies this version of the source. It is an ETag, a modification date, an image digest,
+                    a commit or the checksum of a file listing.
                 cacheable:
                   type: boolean
-                  description: With spec.cache, true if the source tells its versions apart well enough to be cached.
+                  description: >-
+                    True if Decant can reliably detect changes to the source, which caching requires. Set only
+                    with spec.cache.
                 cache:
                   type: object
-                  description: What the cache holds. Imports with the same spec share it within their namespace, or as an administrator allows.
+                  description: >-
+                    State of the cache. Imports with the same spec share a cache within a namespace, or across
+                    namespaces if an administrator allows it.
                   properties:
                     state:
                       type: string
                       maxLength: 64
                       description: Empty, Filling, Ready, Full, Failed or NotCached. Later versions may add values.
-                    message: {type: string, maxLength: 32768, description: The same for people.}
-                    volumes: {type: integer, minimum: 0, description: Cached volumes that are filled.}
-                    spares: {type: integer, minimum: 0, description: Spares that are filled.}
-                    bytes: {type: integer, format: int64, minimum: 0, description: What they count for against the limits.}
-                    lastUsed: {type: string, format: date-time, description: When a volume was last made from the cache.}
+                    message: {type: string, maxLength: 32768, description: Human-readable description of the state.}
+                    volumes: {type: integer, minimum: 0, description: Number of populated cached volumes.}
+                    spares: {type: integer, minimum: 0, description: Number of populated volumes that are ready for new PVCs.}
+                    bytes: {type: integer, format: int64, minimum: 0, description: Storage that counts towards the cache limits.}
+                    lastUsed: {type: string, format: date-time, description: When a volume was last created from the cache.}
                 virtualSize:
                   type: integer
                   format: int64
                   minimum: 0
                   description: Size of the disk in the image, or of all files together, in bytes.
-                files: {type: integer, format: int64, minimum: 0, description: 'With contentType files, the number of files that are taken.'}
-                size: {type: string, maxLength: 32, description: The same in a readable form.}
+                files: {type: integer, format: int64, minimum: 0, description: Number of selected files. Set only with contentType files.}
+                size: {type: string, maxLength: 32, description: Human-readable form of virtualSize.}
                 requiredSize:
                   type: object
-                  description: Minimum size of a claim for this image.
+                  description: Minimum storage that a PVC must request for this source.
                   properties:
                     block:
                       type: integer
                       format: int64
                       minimum: 0
-                      description: Bytes for a claim with volumeMode Block.
+                      description: Bytes for a PVC with volumeMode Block.
                     filesystem:
                       type: integer
                       format: int64
                       minimum: 0
-                      description: Bytes for a claim with volumeMode Filesystem.
+                      description: Bytes for a PVC with volumeMode Filesystem.
                 error:
                   type: object
-                  description: >-
-                    The error that the condition Probed reports, as fields for programs. Absent if it reports none.
+                  description: Machine-readable details of the error in the Probed condition, if there is one.
                   properties:
-                    reason: {type: string, maxLength: 1024, description: 'Kind of the error, such as SourceNotFound.'}
-                    message: {type: string, maxLength: 32768, description: 'What went wrong, without advice.'}
+                    reason: {type: string, maxLength: 1024, description: "Type of the error, such as SourceNotFound."}
+                    message: {type: string, maxLength: 32768, description: Cause of the error.}
                     remedy:
                       type: string
                       maxLength: 64
                       description: >-
-                        What has to happen: Retry (Decant retries), CorrectSource, CorrectAccess, CorrectSpec,
+                        The action required: Retry (Decant retries), CorrectSource, CorrectAccess, CorrectSpec,
                         CorrectContent or UseLargerVolume. Later versions may add values.
-                    httpStatus: {type: integer, description: Status of the HTTP response that caused the error.}
-                    checksumDiffers: {type: boolean, description: The source does not have the expected checksum.}
+                    httpStatus: {type: integer, description: HTTP status code of the response that caused the error.}
+                    checksumDiffers: {type: boolean, description: True if the source does not match the expected checksum.}
                 conditions:
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   description: >-
-                    Probed: whether the source can be used. The message has the required claim size,
-                    or the problem.
-                    Reconciling or Stalled is present while the object is in progress or has failed.
+                    The Probed condition reports whether the source is usable, with the required PVC size or the
+                    error. Reconciling is present while work is in progress, and Stalled after a failure.
                   items:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]

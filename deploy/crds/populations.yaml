@@ -37,8 +37,8 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            The progress of filling the claim with the same name. Decant creates it, and it is deleted
-            with the claim. Changes to it have no effect.
+            A Population reports the progress of populating the PVC with the same name. Decant creates it, and
+            it is deleted with the PVC. Editing it has no effect.
           properties:
             status:
               type: object
@@ -57,11 +57,11 @@ spec:
                   minimum: 0
                   description: Bytes that are written and flushed.
                 bytesTotal: {type: integer, format: int64, minimum: 0, description: Bytes to write.}
-                filesDone: {type: integer, format: int64, minimum: 0, description: 'With contentType files, the files that are written.'}
-                filesTotal: {type: integer, format: int64, minimum: 0, description: 'With contentType files, the files to write.'}
-                filesNotVerified: {type: integer, format: int64, minimum: 0, description: 'Written files for which the store has no checksum.'}
-                rate: {type: string, maxLength: 32, description: Current speed.}
-                node: {type: string, maxLength: 253, description: Node on which the volume is filled.}
+                filesDone: {type: integer, format: int64, minimum: 0, description: Number of files written. Set only with contentType files.}
+                filesTotal: {type: integer, format: int64, minimum: 0, description: Number of files to write. Set only with contentType files.}
+                filesNotVerified: {type: integer, format: int64, minimum: 0, description: Number of written files for which the source provided no checksum.}
+                rate: {type: string, maxLength: 32, description: Current transfer rate.}
+                node: {type: string, maxLength: 253, description: Node on which the volume is populated.}
                 attempt:
                   type: integer
                   format: int64
@@ -75,47 +75,49 @@ spec:
                 strategy:
                   type: string
                   enum: [csi, copy]
-                  description: 'For a Clone: how the data is cloned.'
+                  description: How the data is cloned. Set only for a Clone.
                 strategyReason:
                   type: string
                   maxLength: 1024
-                  description: 'For a Clone: why this strategy was chosen.'
+                  description: Why this clone strategy was chosen.
                 digest:
                   type: string
                   maxLength: 160
                   description: Checksum of the source file as ALGORITHM:HEX.
                 digestInherited:
                   type: boolean
-                  description: The digest was computed when the cached volume was filled, not from this claim's data.
+                  description: >-
+                    True if the digest was computed when the cached volume was populated, rather than from this
+                    PVC's data.
                 error:
                   type: object
                   description: >-
-                    The error that the condition Populated reports, as fields for programs. Absent if it reports none.
+                    Machine-readable details of the error in the Populated condition, if there is one.
                   properties:
-                    reason: {type: string, maxLength: 1024, description: 'Kind of the error, such as SourceNotFound.'}
-                    message: {type: string, maxLength: 32768, description: 'What went wrong, without advice.'}
+                    reason: {type: string, maxLength: 1024, description: "Type of the error, such as SourceNotFound."}
+                    message: {type: string, maxLength: 32768, description: Cause of the error.}
                     remedy:
                       type: string
                       maxLength: 64
                       description: >-
-                        What has to happen: Retry (Decant retries), CorrectSource, CorrectAccess, CorrectSpec,
+                        The action required: Retry (Decant retries), CorrectSource, CorrectAccess, CorrectSpec,
                         CorrectContent, CorrectStorage or UseLargerVolume. Later versions may add values.
-                    httpStatus: {type: integer, description: Status of the HTTP response that caused the error.}
-                    checksumDiffers: {type: boolean, description: The source does not have the expected checksum.}
+                    httpStatus: {type: integer, description: HTTP status code of the response that caused the error.}
+                    checksumDiffers: {type: boolean, description: True if the source does not match the expected checksum.}
                     refusedBy:
                       type: string
                       maxLength: 253
                       description: >-
-                        The CSI driver that did not give the node agent a volume. With the reason Unavailable, its node
-                        plugin does not answer.
+                        The CSI driver that failed to provide the volume to the node agent. The reason
+                        Unavailable means that its node plugin is not responding.
                 conditions:
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   description: >-
-                    Populated: whether the claim is filled, or what it is waiting for.
-                    Reconciling or Stalled is present while the object is in progress or has failed.
+                    The Populated condition reports whether the PVC is populated, or what it is waiting for.
+                    Reconciling is present while work is in progress, and Stalled after a failure.
                   items:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]

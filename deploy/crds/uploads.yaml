@@ -31,7 +31,8 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            Fills a claim with data that you send. The claim refers to it in dataSourceRef.
+            An Upload populates a PVC with data that you send, for example with kubectl decant upload. The PVC
+            references it in dataSourceRef.
           properties:
             spec:
               type: object
@@ -49,40 +50,47 @@ spec:
                   enum: [kubevirt, archive]
                   default: kubevirt
                   description: >-
-                    What you upload. kubevirt: a disk image (raw, qcow2, VMDK, VDI, VHD or VHDX,
-                    optionally compressed, or the only one in a tar, OVA or zip), written to the block
-                    device, or to the file disk.img in a Filesystem volume. archive: a tar archive,
-                    unpacked into a Filesystem volume.
+                    What you upload. kubevirt: a disk image (raw, qcow2, VMDK, VDI, VHD or VHDX, optionally
+                    compressed or inside a tar, OVA or zip), which is written to a Block volume, or to disk.img
+                    on a Filesystem volume. archive: a tar or zip archive, which is extracted onto a Filesystem
+                    volume.
                 files:
                   type: object
-                  description: With contentType files, which files are taken, and whose they are.
+                  description: >-
+                    Selects files, and sets their owner and permissions. Does not apply to disk images.
                   properties:
                     include:
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
                       description: >-
-                        Take only the files whose path matches one of these patterns, such as "*.json" or "onnx/". The
-                        wildcard * matches slashes too. A pattern that matches no file is an error. Default: all files.
+                        Copy only files whose path matches one of these patterns, such as "*.json" or "onnx/".
+                        The wildcard * also matches slashes. A pattern that matches no file is an error.
+                        Default: all files.
                       items: {type: string, minLength: 1, maxLength: 1024}
                     exclude:
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: atomic
-                      description: Leave out the files whose path matches one of these patterns, also if they are included.
+                      description: >-
+                        Skip files whose path matches one of these patterns, even if they are included.
                       items: {type: string, minLength: 1, maxLength: 1024}
                     owner:
                       type: object
-                      description: "Owner of the files, the folders and the top directory of the volume. Default: root."
+                      description: >-
+                        Owner of all files and directories, including the volume's root directory. Default: the
+                        owners in a tar archive, otherwise root.
                       required: [uid, gid]
                       properties:
-                        uid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Number of the user.}
-                        gid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Number of the group.}
+                        uid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Numeric user ID.}
+                        gid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Numeric group ID.}
                     fileMode:
                       type: integer
                       minimum: 1
                       maximum: 511
-                      description: "Permissions of the files as a number: 288 is 0440. Default: 0644."
+                      description: >-
+                        File permissions, such as 0440 in YAML or 288 in JSON. Default: as in the archive,
+                        otherwise 0644.
                       x-kubernetes-validations:
                         - rule: "!(self in [400, 440, 444])"
                           message: this number is decimal, and would make the files writable; write 0400, 0440 or 0444, with the zero
@@ -90,29 +98,31 @@ spec:
                       type: integer
                       minimum: 448
                       maximum: 2047
-                      description: "Permissions of the folders and the top directory as a number: 488 is 0750. Default: 0755 for the folders."
+                      description: >-
+                        Permissions of all directories, including the volume's root directory, such as 0750 in
+                        YAML or 488 in JSON. Default: as in the archive, otherwise 0755.
                       x-kubernetes-validations:
                         - rule: self % 512 >= 448
                           message: the owner needs all permissions for directories, as in 0750
                 preallocation:
                   type: boolean
                   description: >-
-                    Allocate all the space of the disk: that of disk.img, or all of a Block volume, whose zeros are
-                    written. Not for archives.
+                    Allocate all space for disk.img, or write zeros to all unused space of a Block volume.
+                    Applies only to disk images.
                 deviceNodes:
                   type: string
                   enum: [refuse, create]
                   description: >-
-                    With contentType archive: what to do if the archive contains device nodes or
-                    FIFOs, such as the /dev of a root file system. refuse: do not fill the claim.
-                    create: create them in the volume. Default: refuse.
+                    How to handle device nodes and FIFOs in an archive, such as those in /dev of a root file
+                    system. refuse: fail without populating the PVC. create: create them on the volume. Default:
+                    refuse.
                 checksum:
                   type: string
                   maxLength: 512
                   description: >-
-                    Expected checksum of the uploaded file, before decompression: ALGORITHM:HEX with
-                    md5, sha1, sha256 or sha512, or a line as printed by sha256sum and similar
-                    tools. The claim is bound only if it matches.
+                    Expected checksum of the uploaded file, before decompression: ALGORITHM:HEX with md5, sha1,
+                    sha256 or sha512, or a line as printed by sha256sum and similar tools. The PVC is bound only
+                    if it matches.
                   x-kubernetes-validations:
                     - rule: >-
                         self.matches('^(md5|sha1|sha256|sha512):') ||
@@ -176,8 +186,8 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   description: >-
-                    Whether the volume is ready to receive data, or what it is waiting for.
-                    Reconciling or Stalled is present while the object is in progress or has failed.
+                    The Ready condition reports whether the volume can receive data, or what it is waiting for.
+                    Reconciling is present while work is in progress, and Stalled after a failure.
                   items:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]
