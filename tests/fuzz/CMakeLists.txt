@@ -27,7 +27,7 @@ endfunction()
 
 decant_fuzz(address LINK decant_net)
 decant_fuzz(age LINK decant_age)
-decant_fuzz(archive SOURCES scratch_dir.c LINK decant_archive OPTIONS -Wl,--wrap=syncfs)
+decant_fuzz(archive SOURCES scratch_dir.c LINK decant_files OPTIONS -Wl,--wrap=syncfs)
 decant_fuzz(attached LINK decant_node)
 decant_fuzz(catalogue SOURCES store.c LINK decant_catalogue OPTIONS -Wl,--wrap=dc_call_start)
 decant_fuzz(chain LINK decant_chain)

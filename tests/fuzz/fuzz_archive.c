@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fuzz/fuzz_archive.c - tar archives, unpacked for real: nothing may appear outside the target. The first byte chooses pieces and options. */
+/* fuzz/fuzz_archive.c - tar and zip archives, unpacked for real: nothing may appear outside the target. The first byte chooses pieces and options. */
 #include <poll.h>
 
 #include "archive/untar_sink.h"
 #include "base/num.h"
+#include "files/unzip.h"
 #include "fuzz/fuzz.h"
 #include "fuzz/scratch_dir.h"
 
@@ -75,6 +76,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     options.max_entries = 100;
     options.owners = options.owners && (choice & 4);
     options.choose = choice & 8 ? take_entry : NULL;
+    if (size >= 2 && memcmp(data, "PK", 2) == 0)
+        options.unpack = dc_unzip_run;
     scratch_dir_make(&dir);
     assert(dc_sink_archive_open(dir.path, &options, &k, &err) == 0);
     if (feed(k, data, size, pieces[choice % 4], &err) == 0)
