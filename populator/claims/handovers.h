@@ -12,9 +12,6 @@
 #pragma once
 #include "claims/apply.h"
 
-/* An administrator's annotation on a PVC of ours: its volume may have reached a user. */
-#define DC_NOTE_ETCD_RESTORED DC_PREFIX "etcd-restored"
-
 /* Sets s->observed.volume.history and s->handover. */
 void dc_observe_history(struct dc_claims *c, struct dc_view *view, struct dc_observation *s);
 

@@ -320,7 +320,7 @@ static void write_population(struct dc_population *p, const char *older, struct 
 
     if (older) {
         out->step = STEP_DELETE;
-        request.verb = DC_KUBE_DELETE;
+        request.verb = DC_KUBE_DELETE; /* Holds no data: the Population of an earlier PVC. */
         dc_add_request(out, &request, NULL);
     } else if (!p->created) {
         out->step = STEP_CREATE;

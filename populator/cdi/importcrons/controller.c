@@ -11,6 +11,7 @@
 #include "importcrons/observe.h"
 #include "runtime/frame/health.h"
 #include "runtime/process/runtime.h"
+#include "runtime/storage/destroy.h"
 
 /* For the API server to create a poll. */
 #define POLL_SEEN_MS 2000
@@ -166,15 +167,10 @@ static void create_image(const struct dc_view *v, const struct dc_ic_observation
 }
 
 /* Only the version that was judged: somebody may have taken it over, or its label off, since. */
-static void delete_image(enum dc_kube_kind kind, const json_t *image, struct dc_outcome *out)
+static void delete_image(const json_t *cron, enum dc_kube_kind kind, const json_t *image,
+                         struct dc_outcome *out)
 {
-    const struct dc_kube_request request = {.verb = DC_KUBE_DELETE,
-                                            .ref = dc_ref_of(kind, image),
-                                            .uid = dc_uid(image),
-                                            .resource_version =
-                                                dc_json_str(image, "metadata.resourceVersion")};
-
-    dc_add_request(out, &request, NULL);
+    dc_destroy_unchanged(out, kind, image, dc_evidence(DC_USER_ORDER, cron));
 }
 
 static void add_action(struct dc_view *v, const struct dc_ic_observation *s,
@@ -227,10 +223,11 @@ static void add_action(struct dc_view *v, const struct dc_ic_observation *s,
                  dc_ic_datasource_patch(s->cron, s->datasource, &o->image));
         break;
     case DC_IC_REMOVE_IMAGE:
-        delete_image(kind, image, out);
+        delete_image(s->cron, kind, image, out);
         break;
     case DC_IC_REMOVE_CLAIM:
-        delete_image(DC_KUBE_DATAVOLUME, dc_view_get(v, DC_KUBE_DATAVOLUME, ns, name), out);
+        delete_image(s->cron, DC_KUBE_DATAVOLUME, dc_view_get(v, DC_KUBE_DATAVOLUME, ns, name),
+                     out);
         break;
     }
 }

@@ -123,7 +123,7 @@ static bool write_config(struct dc_view *v, const json_t *cdi, struct dc_outcome
     return true;
 }
 
-/* Only as it was seen: somebody may be writing to it. */
+/* Holds no data: a duplicate CDI object. The version guards against a concurrent edit. */
 static void delete_spare(struct dc_outcome *out, const json_t *cdi)
 {
     const struct dc_kube_request request = {

@@ -95,7 +95,7 @@ static void reconcile_claim(struct dc_view *v, const json_t *claim, void *state,
     else if (!source)
         create_source(claim, t, original, name, out);
     else if (original && noted && strcmp(noted, dc_uid(original)) != 0)
-        dc_delete(out, t->to, source); /* that is how a spec is corrected */
+        dc_delete(out, t->to, source); /* Holds no data: an outdated translation. */
     else if (!dc_is_translated(claim))
         dc_merge(out, DC_KUBE_PVC, claim,
                  json_pack("{s{s{ss sO*}}}", "metadata", "annotations", DC_NOTE_TRANSLATED,

@@ -6,6 +6,8 @@
 /* Annotations of a PV: why it is kept, and the "NAMESPACE/NAME" of the PVC concerned. */
 #define DC_NOTE_KEPT     DC_PREFIX "kept-because"
 #define DC_NOTE_KEPT_FOR DC_PREFIX "kept-for"
+/* An administrator's annotation on a PVC of ours: its volume may have reached a user. */
+#define DC_NOTE_ETCD_RESTORED DC_PREFIX "etcd-restored"
 
 enum dc_kept_reason {
     DC_KEPT_SHARED,
