@@ -76,6 +76,7 @@ enum cli_listed {
     CLI_CLASSES,
     CLI_DRIVERS,
     CLI_CLAIMS,
+    CLI_VOLUMES,
     CLI_POPULATIONS,
     CLI_CSINODES,
     CLI_DAEMONSETS,
@@ -152,6 +153,7 @@ void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_plugins(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_devices(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_claims(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_kept_volumes(const struct cli_observation *s, struct cli_findings *f);
 
 /* --- For the checks --- */
 

@@ -240,6 +240,7 @@ int cli_claim_list_make(const json_t *claims, const json_t *populations, int64_t
 void cli_claim_list_done(struct cli_claim_list *s)
 {
     json_decref(dc_steal(s->protection));
+    json_decref(dc_steal(s->kept));
     free(s->claims);
     s->claims = NULL;
 }

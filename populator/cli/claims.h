@@ -61,6 +61,7 @@ struct cli_claim_list {
     struct cli_claim *claims; /* which borrow from the objects */
     size_t n;
     json_t *protection; /* from cli_list_protection(); may be NULL */
+    json_t *kept;       /* from cli_list_kept_volumes(); may be NULL */
 };
 
 /*
@@ -81,6 +82,13 @@ int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope 
 int cli_list_protection(struct cli_session *s, const char *ns, json_t **ret,
                         struct dc_err *err);
 void cli_format_protection(const struct cli_text *how, const json_t *items, struct dc_buf *out);
+
+/* --- PVs that wait for an administrator: kept_volumes.c --- */
+
+/* *ret is a new array, or NULL if the user may not list PVs. */
+int cli_list_kept_volumes(struct cli_session *s, json_t **ret, struct dc_err *err);
+void cli_format_kept_volumes(const struct cli_text *how, const json_t *items,
+                             struct dc_buf *out);
 
 /* --- As text: status_table.c --- */
 

@@ -15,16 +15,14 @@
 #include "kube/yaml_tree.h"
 #include "runtime/names.h"
 
-#define PODS       "app.kubernetes.io/name in (decant-node,decant-controller,decant-gateway)"
-#define CONTROLLER "app.kubernetes.io/name=decant-controller"
-#define VOLUMES_NS "--volumes-namespace="
+#define PODS "app.kubernetes.io/name in (decant-node,decant-controller,decant-gateway)"
 
 /* Labels stay the same whatever an installer calls the Deployment. */
 static void ask_deployment(struct cli_session *session, struct cli_observation *s)
 {
     struct cli_question *q = &s->object[CLI_DEPLOYMENT];
     const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_DEPLOYMENT, .ns = s->ns},
-                                         .label_selector = CONTROLLER};
+                                         .label_selector = CLI_CONTROLLER_SELECTOR};
     dc_autojson json_t *found = NULL;
 
     q->answer = cli_list(session, &list, &found, &q->err);
@@ -61,6 +59,7 @@ static void ask_lists(struct cli_session *session, struct cli_observation *s)
         [CLI_CLASSES] = {.ref.kind = DC_KUBE_STORAGECLASS},
         [CLI_DRIVERS] = {.ref.kind = DC_KUBE_CSIDRIVER},
         [CLI_CLAIMS] = {.ref.kind = DC_KUBE_PVC},
+        [CLI_VOLUMES] = {.ref.kind = DC_KUBE_PV},
         [CLI_POPULATIONS] = {.ref.kind = DC_KUBE_POPULATION},
         [CLI_CSINODES] = {.ref.kind = DC_KUBE_CSINODE},
         [CLI_DAEMONSETS] = {.ref.kind = DC_KUBE_DAEMONSET},
@@ -243,24 +242,6 @@ static int observe_cluster(struct cli_session *session, struct cli_observation *
 
 /* --- Where --- */
 
-/* As the controller was told it. */
-static const char *volumes_ns(const struct cli_observation *s)
-{
-    const json_t *container, *arg;
-    size_t i, k;
-
-    json_array_foreach (
-        dc_json_at(s->object[CLI_DEPLOYMENT].body, "spec.template.spec.containers"), i,
-        container)
-        json_array_foreach (json_object_get(container, "args"), k, arg) {
-            const char *text = json_string_value(arg);
-
-            if (text && strncmp(text, VOLUMES_NS, strlen(VOLUMES_NS)) == 0)
-                return text + strlen(VOLUMES_NS);
-        }
-    return "decant-volumes";
-}
-
 static bool is_missing(struct cli_session *session, const char *ns)
 {
     struct cli_question q = {.request.ref = {DC_KUBE_NAMESPACE, NULL, ns, NULL}};
@@ -320,7 +301,7 @@ static void run_checks(const struct cli_observation *s, struct cli_findings *f)
         cli_check_crds,    cli_check_namespaces,  cli_check_rights,   cli_check_controller,
         cli_check_parts,   cli_check_webhooks,    cli_check_gateways, cli_check_agents,
         cli_check_bundles, cli_check_confinement, cli_check_tls,      cli_check_drivers,
-        cli_check_plugins, cli_check_devices,     cli_check_claims,
+        cli_check_plugins, cli_check_devices,     cli_check_claims,   cli_check_kept_volumes,
     };
 
     for (size_t i = 0; i < DC_LEN(checks); i++)
@@ -363,7 +344,8 @@ static enum copy_exit examine_cluster(struct cli_session *session,
         return report_findings(f, settings, err);
     s.ns = ns;
     ask_deployment(session, &s);
-    s.volumes_ns = settings->volumes_ns ? settings->volumes_ns : volumes_ns(&s);
+    s.volumes_ns = settings->volumes_ns ? settings->volumes_ns
+                                        : cli_get_volumes_ns(s.object[CLI_DEPLOYMENT].body);
     if (settings->storage_class)
         return cli_prove_class(session, settings, ns, s.volumes_ns, err);
     if (observe_cluster(session, &s, err) != 0)

@@ -128,3 +128,19 @@ void cli_gateway_ns(struct cli_session *s, const char *url, char *ret, size_t si
         (void)snprintf(ret, size, "%s", found.ns[0]);
     }
 }
+
+const char *cli_get_volumes_ns(const json_t *deployment)
+{
+    static const char option[] = "--volumes-namespace=";
+    const json_t *container, *arg;
+    size_t i, k;
+
+    json_array_foreach (dc_json_at(deployment, "spec.template.spec.containers"), i, container)
+        json_array_foreach (json_object_get(container, "args"), k, arg) {
+            const char *text = json_string_value(arg);
+
+            if (text && strncmp(text, option, strlen(option)) == 0)
+                return text + strlen(option);
+        }
+    return "decant-volumes";
+}

@@ -9,7 +9,8 @@
 #include "cli/options.h"
 #include "decant/err.h"
 
-#define CLI_INSTALLS_MAX 8
+#define CLI_INSTALLS_MAX        8
+#define CLI_CONTROLLER_SELECTOR "app.kubernetes.io/name=decant-controller"
 
 struct cli_installs {
     char *ns[CLI_INSTALLS_MAX]; /* sorted                                                     */
@@ -33,6 +34,8 @@ void cli_installs_done(struct cli_installs *i);
  * agents are. Names of objects are the installer's choice, their labels are not.
  */
 void cli_installs_of(const struct cli_traces *t, struct cli_installs *ret);
+/* The namespace of temporary PVCs, from the controller's Deployment. NULL gives the default. */
+const char *cli_get_volumes_ns(const json_t *deployment);
 /* "a, b and c"; from malloc, NULL: out of memory */
 char *cli_installs_text(const struct cli_installs *i);
 /*

@@ -254,7 +254,9 @@ static json_t *as_json(const struct cli_claim_list *s)
     for (size_t i = 0; items && i < s->n; i++)
         if (json_array_append_new(items, cli_claim_json(&s->claims[i])) != 0)
             return NULL;
-    return items ? json_pack("{sO sO*}", "items", items, "protection", s->protection) : NULL;
+    return items ? json_pack("{sO sO* sO*}", "items", items, "protection", s->protection,
+                             "keptVolumes", s->kept)
+                 : NULL;
 }
 
 int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope *place,
@@ -275,5 +277,6 @@ int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope 
     else
         cli_text_table(&how, s->claims, s->n, &page);
     cli_format_protection(&how, s->protection, &page);
+    cli_format_kept_volumes(&how, s->kept, &page);
     return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "claims") : cli_print(page.data, err);
 }

@@ -619,6 +619,34 @@ static void each_fault_is_told(void **state)
         assert_true(tried[i]);
 }
 
+static json_t *make_released_volume(const char *name, const char *ns)
+{
+    return json_pack("{s{ss s{ss}} s{ss s{ss}} s{ss}}", "metadata", "name", name, "annotations",
+                     "pv.kubernetes.io/provisioned-by", "nfs", "spec",
+                     "persistentVolumeReclaimPolicy", "Retain", "claimRef", "namespace", ns,
+                     "status", "phase", "Released");
+}
+
+static void kept_volumes_are_listed_with_a_command(void **state)
+{
+    static struct cli_findings f;
+    dc_autojson json_t *volumes = json_pack("[o]", make_released_volume("theirs", "shop"));
+    const struct cli_observation s = {
+        .volumes_ns = "work", .list[CLI_VOLUMES] = {.answer = DC_KUBE_DONE, .body = volumes}};
+
+    (void)state;
+    cli_check_kept_volumes(&s, &f);
+    assert_int_equal(cli_findings_count(&f, CLI_OK), 1);
+    for (int i = 0; i < 30; i++)
+        assert_int_equal(json_array_append_new(volumes, make_released_volume("ours", "work")),
+                         0);
+    cli_check_kept_volumes(&s, &f);
+    assert_true(found(&f, CLI_NOTE, "volumes", "kubectl patch pv ours -p"));
+    assert_true(found(&f, CLI_NOTE, "volumes", "30 PVs are kept"));
+    assert_int_equal(cli_findings_count(&f, CLI_NOTE), 11);
+    cli_findings_done(&f);
+}
+
 #define AGENT(node, option, is)                               \
     "{\"metadata\":{\"labels\":{\"app.kubernetes.io/"         \
     "name\":\"decant-node\"}},\"spec\":{\"nodeName\":\"" node \
@@ -703,6 +731,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_fault_is_told),
+        cmocka_unit_test(kept_volumes_are_listed_with_a_command),
         cmocka_unit_test(confinement_is_told),
     };
 
