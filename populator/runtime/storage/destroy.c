@@ -70,7 +70,7 @@ static void add_deletion(struct dc_outcome *out, enum dc_kube_kind kind, const j
 
     if (is_allowed)
         dc_add_request(out, &request, NULL);
-    else
+    else if (out->failure.kind == DC_OK)
         (void)refuse_object(object, &out->failure);
 }
 
