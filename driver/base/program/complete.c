@@ -79,8 +79,10 @@ const char *dc_tool_complete(const struct dc_tool *tool, int argc, char **argv,
         return NULL;
     }
     const struct dc_opt *o = dc_tool_parse_partial(&at, argc, argv, &word);
-    if (!o && (o = find_joined_option(at.command, typed)))
-        typed += strlen("--=") + strlen(o->name);
+    if (!o) {
+        o = find_joined_option(at.command, typed);
+        typed += o ? strlen("--=") + strlen(o->name) : 0;
+    }
     if (o && o->kind == DC_OPT_CHOICE)
         offer_choices(o->arg, typed, out);
     else if (o)
