@@ -80,7 +80,7 @@ struct dc_fill_spec {
     struct dc_fill_group *group; /* fills with which it may share a download; NULL: none     */
     /*
      * DC_SOURCE_FILES. Such a fill keeps files and journal in the folder .decant-files of the target until all is verified; the next
-     * fill goes on with that. It replaces nothing: a name that the target has already is DC_EXISTS.
+     * fill goes on with that. It replaces nothing: a name that the target has already is DC_EXISTS. Owner and modes also override those in an archive.
      */
     const char *owner;                  /* "UID:GID" of files and folders; NULL: the caller's */
     uint32_t file_mode, directory_mode; /* permissions; 0: 0644 and 0755 */

@@ -72,7 +72,7 @@ struct dc_source_spec {
      */
     const char *key;
     /*
-     * FILES: patterns for fnmatch(3), NULL-terminated; NULL: none. '*' matches '/' too, and "FOLDER/" all below it. A file is taken
+     * FILES and archives: patterns for fnmatch(3), NULL-terminated; NULL: none. '*' matches '/' too, and "FOLDER/" all below it. A file is taken
      * if it matches one of include, or there is none, and none of exclude. A pattern that matches no file is DC_NOT_FOUND.
      */
     const char *const *include, *const *exclude;
