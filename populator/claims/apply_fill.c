@@ -348,6 +348,7 @@ void dc_run_probe(struct dc_action_run *run)
     struct dc_probes *probes = e->import ? &run->claims->import_probes : &run->claims->probes;
     if (!dc_probes_enter(probes, e))
         return;
+    (void)dc_text_set(&e->probe.node, run->action->node);
     if (e->probe.tries > 0)
         dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_PROBE);
     if (find_callee(run, &pod, &err) != 0 ||

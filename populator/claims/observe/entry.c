@@ -32,6 +32,7 @@ void dc_probe_forget(struct dc_probe_findings *p)
     free(p->digest);
     free(p->version);
     free(p->variant);
+    free(p->node);
     json_decref(p->labels);
     json_decref(p->backup);
     *p = (struct dc_probe_findings){0};
@@ -41,12 +42,14 @@ bool dc_probe_copy(struct dc_probe_findings *to, const struct dc_probe_findings 
 {
     struct dc_probe_findings copy = *from;
 
-    copy.validator = copy.message = copy.digest = copy.version = copy.variant = NULL;
+    copy.validator = copy.message = copy.digest = copy.version = copy.variant = copy.node =
+        NULL;
     json_incref(copy.labels);
     json_incref(copy.backup);
     if (!dc_text_set(&copy.validator, dc_text(from->validator)) ||
         !dc_text_set(&copy.message, dc_text(from->message)) ||
         !dc_text_set(&copy.version, dc_text(from->version)) ||
+        !dc_text_set(&copy.node, dc_text(from->node)) ||
         !dc_text_set(&copy.variant, dc_text(from->variant)) ||
         !dc_text_set(&copy.digest, dc_text(from->digest))) {
         dc_probe_forget(&copy);

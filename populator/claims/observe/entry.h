@@ -46,6 +46,7 @@ struct dc_probe_findings {
     char format[32];              /* "qcow2"; "": not known */
     char reason[64];
     char *validator, *message; /* texts */
+    char *node;                /* a text: whose agent was asked last */
     char *digest;              /* a text: of the bytes as served */
     char *version;             /* a text: see ProbeSourceResponse; only with spec.cache */
     char *variant;             /* a text: the same */

@@ -282,12 +282,16 @@ static bool is_agent_replaced(struct dc_view *view, const struct dc_observation 
            dc_json_compare_creation(agent.pod, s->hidden) > 0;
 }
 
-static void observe_agents(struct dc_view *view, struct dc_observation *s,
-                           struct dc_obs_agents *ret)
+static void observe_agents(struct dc_view *view, const struct dc_entry *e,
+                           struct dc_observation *s, struct dc_obs_agents *ret)
 {
     const char *selected = s->observed.claim.selected_node, *chosen = s->observed.hidden.node;
+    /* A failed probe moves on to the next node, because the fault may be that node's. */
     const struct dc_node_needs any = {
-        .driver = "", .placement = s->placement, .bundle = s->bundle, .after = ""};
+        .driver = "",
+        .placement = s->placement,
+        .bundle = s->bundle,
+        .after = e->probe.state == DC_PROBE_FAILED ? dc_text(e->probe.node) : ""};
     const json_t *other = s->copied;
     const struct dc_obs_attachment *t = &s->observed.attachment;
     bool attaches = t->needed && !t->later;
@@ -327,7 +331,7 @@ static void observe_agents(struct dc_view *view, struct dc_observation *s,
 void dc_observe_nodes(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
 {
     dc_placements_note_fill(s);
-    observe_agents(view, s, &s->observed.agents);
+    observe_agents(view, e, s, &s->observed.agents);
     observe_new_node(view, e, s);
     observe_export(view, e, s, &s->observed.export);
     s->observed.worker.down =

@@ -322,6 +322,7 @@ static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc
         .retryable = e->probe.retryable,
         .cause = e->probe.cause,
         .tries = e->probe.tries,
+        .node = dc_text(e->probe.node),
         .at_ms = e->probe.at_ms,
     };
     if (dc_upload_is(s))

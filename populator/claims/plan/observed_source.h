@@ -53,6 +53,7 @@ struct dc_obs_probe {          /* the look at the source's head */
     unsigned tries;   /* FAILED: failures in a row */
     uint64_t at_ms;   /* FAILED: when */
     uint64_t folders; /* that hold the files */
+    const char *node; /* FAILED: where */
 };
 
 /* How a Clone is done: by the driver, or by an agent that reads one volume and writes the other. */

@@ -150,7 +150,8 @@ static bool probe_failed(const struct dc_observed *o, struct dc_action *a)
         return plan_do(a, DC_ACT_REST);
     }
     plan_report(a, DC_PHASE_Resolving, DC_EVENT_WARNING, p->reason,
-                "the source cannot be inspected, retrying automatically: %s", p->message);
+                "the source cannot be inspected from node %s, retrying automatically: %s",
+                p->node, p->message);
     if (o->source.backup.wanted)
         plan_report(a, DC_PHASE_Resolving, DC_EVENT_WARNING, p->reason,
                     "waiting for a backup, and looking again automatically: %s", p->message);

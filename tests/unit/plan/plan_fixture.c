@@ -39,6 +39,7 @@ void at_resolve(struct dc_observed *o)
         .source = {.exists = true, .uid = "s-1", .generation = 1, .refusal = ""},
         .secrets = {.state = DC_SECRETS_READY, .problem = ""},
         .probe = {.state = DC_PROBE_OK,
+                  .node = "node-1",
                   .virtual_bytes = 64 * DC_MIB,
                   .reason = "",
                   .message = ""},

@@ -394,6 +394,7 @@ static void test_decisions(void **state)
 
         at_resolve(&o);
         o.probe = (struct dc_obs_probe){.state = DC_PROBE_FAILED,
+                                        .node = "node-1",
                                         .reason = dc_err_reason(kind),
                                         .message = "so it is",
                                         .retryable = dc_err_retryable(kind),

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+/* sim/test_claim_healing.c - a step that keeps failing is tried another way, or reported as stuck. */
+#include <string.h>
+
+#include "claims/controller.h"
+#include "sim/claims_world.h"
+
+static bool cut_off_first_node(struct sim_call *call)
+{
+    if (strcmp(call->node, "node-1") != 0 || strcmp(call->method, "ProbeSource") != 0)
+        return false;
+    (void)dc_fail(&call->err, DC_UNAVAILABLE, 0, "no route to host");
+    return true;
+}
+
+static void probe_from_another_node(void)
+{
+    sim_serve_calls(cut_off_first_node);
+    const json_t *import = create_import("image", URL);
+
+    sim_run_for(SIM_HOUR); /* The PVC cannot reuse the Import's own probe. */
+    await_filled(create_claim("disk", import, ""), URL);
+}
+
+static void probe_for_worker_from_another_node(void)
+{
+    allow_worker_pods();
+    probe_from_another_node();
+}
+
+/* --- The scenarios --- */
+
+static struct dc_claims_settings by_agents = {
+    .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}, .token_s = 3600};
+static struct dc_claims_settings by_pods = {.token_s = 3600};
+static const struct dc_controller_entry with_agents[] = {{&dc_claims_controller, &by_agents},
+                                                         {0}};
+static const struct dc_controller_entry with_pods[] = {{&dc_claims_controller, &by_pods}, {0}};
+static const char *const args[] = {"--upload-url=https://gateway.example.org", NULL};
+static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS,
+                                                         &sim_agent, NULL};
+
+#define SCENARIO(function, who, runs)                                     \
+    .name = #function, .run = function, .controllers = who, .args = args, \
+    .neighbours = neighbours, .check = check_invariants, .max_runs = runs
+
+static const struct sim_scenario scenarios[] = {
+    {SCENARIO(probe_from_another_node, with_agents, 3)},
+    {SCENARIO(probe_for_worker_from_another_node, with_pods, 1), .certificates = true},
+};
+
+SIM_MAIN(scenarios)
