@@ -28,6 +28,27 @@ static void probe_for_worker_from_another_node(void)
     probe_from_another_node();
 }
 
+static const char *deaf_pod_uid;
+
+static bool reject_calls_to_first_worker(struct sim_call *call)
+{
+    if (!deaf_pod_uid && strcmp(call->method, "StartFill") == 0)
+        deaf_pod_uid = sim_text("%s", sim_uid(call->pod));
+    if (!deaf_pod_uid || strcmp(deaf_pod_uid, sim_uid(call->pod)) != 0)
+        return false;
+    (void)dc_fail(&call->err, DC_UNAVAILABLE, 0, "certificate verify failed");
+    return true;
+}
+
+static void replace_unreachable_worker(void)
+{
+    deaf_pod_uid = NULL;
+    allow_worker_pods();
+    sim_serve_calls(reject_calls_to_first_worker);
+    await_filled(create_claim("disk", create_import("image", URL), ""), URL);
+    sim_require_if_calm(sim_requests(DC_KUBE_CREATE, DC_KUBE_POD) == 2);
+}
+
 /* --- The scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -47,6 +68,7 @@ static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSH
 static const struct sim_scenario scenarios[] = {
     {SCENARIO(probe_from_another_node, with_agents, 3)},
     {SCENARIO(probe_for_worker_from_another_node, with_pods, 1), .certificates = true},
+    {SCENARIO(replace_unreachable_worker, with_pods, 3), .certificates = true},
 };
 
 SIM_MAIN(scenarios)

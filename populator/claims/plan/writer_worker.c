@@ -15,6 +15,8 @@
 /* The first calls may come before it listens, which is a matter of fractions of a second. */
 #define SILENT_MAX 15
 #define SILENT_MS  100u
+/* With the back-off, this many failed calls take about four minutes. */
+#define UNREACHABLE_MAX (SILENT_MAX + 10)
 /* Each checkpoint is a write of the temporary PVC. */
 #define CHECKPOINT_MS 10000u
 
@@ -113,6 +115,20 @@ static bool await_worker(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
+/*
+ * A new pod gets a new certificate and a new address. It could not reuse a one-time link, and a
+ * node that is down would never confirm the deletion of the old one.
+ */
+static bool replace_unreachable(const struct dc_observed *o, struct dc_action *a)
+{
+    if (o->fill.lost <= UNREACHABLE_MAX || o->worker.down || o->source.single_request)
+        return false;
+    plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "WorkerUnreachable",
+                "replacing the worker pod on node %s, because it does not respond (%s)",
+                o->worker.node, o->fill.message);
+    return plan_drop_worker(o, a);
+}
+
 /* It runs, and does not fill yet, or it is not known whether it does. */
 static bool start_fill(const struct dc_observed *o, struct dc_action *a)
 {
@@ -177,6 +193,8 @@ static bool run_worker(const struct dc_observed *o, struct dc_action *a)
         return await_worker(o, a);
     if (fill != DC_FILL_UNKNOWN)
         return false;
+    if (replace_unreachable(o, a))
+        return true;
     return start_fill(o, a);
 }
 

@@ -201,6 +201,14 @@
       o->fill.at_ms = AT_MS)                                                                   \
     X(no_answer_again, worker, START_FILL, Filling, "WorkerUnreachable", o->fill.lost = 16;    \
       o->fill.at_ms = AT_MS - 60000)                                                           \
+    X(last_call, worker, REST, Filling, "WorkerUnreachable", o->fill.lost = 25;                \
+      o->fill.at_ms = AT_MS)                                                                   \
+    X(silent_pod_replaced, worker, DELETE_WORKER, Filling, "WorkerUnreachable",                \
+      o->fill.lost = 26)                                                                       \
+    X(silent_node_awaited, worker, REST, Filling, "WorkerUnreachable", o->fill.lost = 26;      \
+      o->fill.at_ms = AT_MS; o->worker.down = true)                                            \
+    X(silent_pod_has_link, worker, REST, Filling, "WorkerUnreachable", o->fill.lost = 26;      \
+      o->fill.at_ms = AT_MS; o->source.single_request = true)                                  \
     X(secrets, worker, READ_SECRETS, NONE, "", o->secrets.state = DC_SECRETS_UNREAD)           \
     X(secret_gone, worker, REST, Filling, "SecretNotFound",                                    \
       o->secrets.state = DC_SECRETS_MISSING;                                                   \
