@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/crypto/hash.h"
 #include "base/crypto/signed_token.h"
 #include "base/num.h"
 #include "base/text/secret_text.h"
@@ -53,6 +54,7 @@ struct upload {
     struct token {
         char fill_id[DC_UID_SIZE]; /* "": there is none */
         unsigned moves;
+        uint64_t trust;   /* from hash_trust() */
         int64_t renew_ms; /* wall time */
     } token, sent;        /* in the Secret; on its way there */
 };
@@ -263,16 +265,28 @@ static int make_token(const struct dc_view *view, const json_t *upload, const st
     return dc_pass_make(crt, key, text, ret, err);
 }
 
-static bool is_token_due(const struct upload *u, int64_t wall_ms)
+/* Changes with the certificate that signs tokens, and with the CA that goes into their Secret. */
+static uint64_t hash_trust(struct dc_view *view)
+{
+    const struct dc_claims *c = view->context;
+    const struct dc_certs *certs = dc_work_runtime(c->work)->certs;
+    const char *ca = dc_view_gateway_ca(view), *crt, *key;
+
+    if (!certs || !dc_certs_own(certs, &crt, &key))
+        return 0;
+    return dc_hash_text(crt) ^ dc_hash_text(ca ? ca : "");
+}
+
+static bool is_token_due(struct dc_view *view, const struct upload *u)
 {
     if (!u->ready)
         return u->token.fill_id[0];
     return strcmp(u->token.fill_id, u->fill_id) != 0 || u->token.moves != u->moves ||
-           wall_ms >= u->token.renew_ms;
+           view->wall_ms >= u->token.renew_ms || u->token.trust != hash_trust(view);
 }
 
 /* With a new token, or without any. */
-static void write_secret(const struct dc_view *view, const json_t *upload, struct upload *u,
+static void write_secret(struct dc_view *view, const json_t *upload, struct upload *u,
                          struct dc_outcome *out)
 {
     const struct dc_claims *c = view->context;
@@ -292,6 +306,7 @@ static void write_secret(const struct dc_view *view, const json_t *upload, struc
                                    "ca.crt", certs ? dc_certs_edge_ca(certs) : NULL)
                        : json_pack("{ss}", "token", "");
     u->sent = (struct token){.moves = u->moves,
+                             .trust = hash_trust(view),
                              .renew_ms = view->wall_ms + (int64_t)c->settings->token_s * 500};
     (void)snprintf(u->sent.fill_id, sizeof u->sent.fill_id, "%s", token ? u->fill_id : "");
     out->step = creates ? STEP_CREATE_SECRET : STEP_PATCH_SECRET;
@@ -391,7 +406,7 @@ static void reconcile_upload(struct dc_view *view, const json_t *upload, void *s
         return;
     }
     u->due_ms = 0;
-    if (is_token_due(u, view->wall_ms)) {
+    if (is_token_due(view, u)) {
         write_secret(view, upload, u, out);
         return;
     }

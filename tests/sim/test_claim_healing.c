@@ -49,6 +49,27 @@ static void replace_unreachable_worker(void)
     sim_require_if_calm(sim_requests(DC_KUBE_CREATE, DC_KUBE_POD) == 2);
 }
 
+static const char *get_token(const json_t *upload)
+{
+    const char *name = dc_json_str(sim_latest(upload), "status.tokenSecret");
+
+    return sim_text("%s",
+                    dc_json_text_or_empty(sim_get(DC_KUBE_SECRET, "app", name), "data.token"));
+}
+
+static void renew_token_with_ca(void)
+{
+    const json_t *upload = create_upload("image");
+
+    create_claim("disk", upload, "");
+    sim_await(dc_json_has_condition(sim_latest(upload), "Ready"));
+    sim_run_for(SIM_MINUTE);
+    const char *before = get_token(upload);
+
+    sim_delete(sim_get(DC_KUBE_SECRET, "decant-system", "decant-ca"));
+    sim_within(2 * SIM_MINUTE, strcmp(get_token(upload), before) != 0);
+}
+
 /* --- The scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -69,6 +90,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(probe_from_another_node, with_agents, 3)},
     {SCENARIO(probe_for_worker_from_another_node, with_pods, 1), .certificates = true},
     {SCENARIO(replace_unreachable_worker, with_pods, 3), .certificates = true},
+    {SCENARIO(renew_token_with_ca, with_agents, 1), .certificates = true},
 };
 
 SIM_MAIN(scenarios)
