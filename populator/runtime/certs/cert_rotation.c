@@ -116,7 +116,7 @@ static int64_t due_s(const struct dc_cert_facts *f, uint64_t life_s, int64_t now
 static bool usable_ca(const struct dc_key_pair *ca, int64_t now_s, struct dc_cert_facts *ret)
 {
     return ca->crt && ca->key && dc_cert_inspect(ca->crt, ca->key, ret) && ret->authority &&
-           ret->until_s > now_s;
+           ret->from_s <= now_s + CLOCK_S && ret->until_s > now_s;
 }
 
 char *dc_rotation_bundle(const struct dc_rotation *r)

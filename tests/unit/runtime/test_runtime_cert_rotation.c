@@ -238,6 +238,12 @@ static void from_the_future(struct dc_rotation *r)
 {
     r->leaf[DC_LEAF_NODE].written_s += 100 * DAY;
 }
+static void ca_from_the_future(struct dc_rotation *r)
+{
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_rotation_do(r, DC_ROTATION_MAKE, &lives, START + DAY, &err), 0);
+}
 static void broken_next(struct dc_rotation *r)
 {
     struct dc_err err = {0};
@@ -289,6 +295,7 @@ static void found(void **state)
         {other_key, DC_ROTATION_LEAF_CONTROLLER},
         {cut_bundle, DC_ROTATION_LEAF_CONTROLLER},
         {from_the_future, DC_ROTATION_LEAF_NODE},
+        {ca_from_the_future, DC_ROTATION_MAKE},
         {broken_next, DC_ROTATION_LEAF_CONTROLLER},
         {foreign_ca, DC_ROTATION_REST},
         {foreign_broken_ca, DC_ROTATION_STUCK},
