@@ -14,6 +14,8 @@
 #include "net/proxy.h"
 
 #define HEADERS_MAX 13
+/* Requests share one connection, which outlives their timeouts. */
+#define DEAD_SERVER_S 30
 
 /* As in client-go, the name counts for TLS alone. */
 static int rename_server(struct dc_kube_transport *t, struct dc_err *err)
@@ -132,6 +134,7 @@ int dc_kube_transport_send(struct dc_kube_transport *t, const struct dc_kube_sen
         .key_pem = own->key_pem,
         .insecure = c->insecure,
         .total_timeout_ms = send->total_timeout_ms,
+        .dead_peer_s = DEAD_SERVER_S,
         .large_body = send->upgrade != NULL, /* HTTP/1.1, on a connection of its own */
     };
     return dc_http_start(t->http, &spec, events, ret, err);

@@ -154,13 +154,14 @@ struct dc_http_spec {
     bool insecure;               /* do not verify the server                              */
     uint32_t connect_timeout_ms; /* 0: 10 s                                               */
     uint32_t total_timeout_ms;   /* 0: none                                               */
-    uint32_t stall_timeout_s;    /* fail when less than 1 byte/s comes for so long; 0: off;
+    uint32_t dead_peer_s; /* close a connection that acknowledges nothing for so long; 0: off */
+    uint32_t stall_timeout_s; /* fail when less than 1 byte/s comes for so long; 0: off;
                                     does not run while the receiver is full               */
-    unsigned max_redirects;      /* 0: a redirect is an ordinary answer                   */
-    bool keep_mirror;            /* go straight to where the last answer came from, when that
+    unsigned max_redirects;   /* 0: a redirect is an ordinary answer                   */
+    bool keep_mirror;         /* go straight to where the last answer came from, when that
                                     was a redirect's; see dc_http_leave_mirror()          */
-    bool use_proxy_env;          /* honour http_proxy and friends (sources yes, API no)   */
-    bool large_body;             /* a connection of its own, so that a full receiver stops
+    bool use_proxy_env;       /* honour http_proxy and friends (sources yes, API no)   */
+    bool large_body;          /* a connection of its own, so that a full receiver stops
                                     the peer: HTTP/1.1, and HTTP/2 from servers that speak
                                     nothing else                                          */
 };

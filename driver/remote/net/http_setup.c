@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* net/http_setup.c - a request's options, told to curl. */
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <openssl/ssl.h>
 #include <stdio.h>
 #include <string.h>
@@ -164,6 +166,26 @@ static void set_method(struct setter *s, const struct dc_http_spec *spec)
         SET(s, CURLOPT_CUSTOMREQUEST, method);
 }
 
+static int set_user_timeout(void *seconds, curl_socket_t fd, curlsocktype purpose)
+{
+    const unsigned ms = (unsigned)(uintptr_t)seconds * 1000;
+
+    (void)purpose;
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof ms);
+    return CURL_SOCKOPT_OK;
+}
+
+/* Keepalives cover an idle connection. Without a user timeout, TCP resends data for 15 minutes. */
+static void detect_dead_peer(struct setter *s, uint32_t seconds)
+{
+    const long interval_s = DC_MAX((long)seconds / 3, 1L);
+
+    SET(s, CURLOPT_TCP_KEEPIDLE, interval_s);
+    SET(s, CURLOPT_TCP_KEEPINTVL, interval_s);
+    SET(s, CURLOPT_SOCKOPTFUNCTION, set_user_timeout);
+    SET(s, CURLOPT_SOCKOPTDATA, (void *)(uintptr_t)seconds);
+}
+
 static void set_limits(struct setter *s, const struct dc_http_spec *spec)
 {
     SET(s, CURLOPT_NOSIGNAL, 1L);
@@ -172,6 +194,8 @@ static void set_limits(struct setter *s, const struct dc_http_spec *spec)
     SET(s, CURLOPT_FOLLOWLOCATION, 0L);
     SET(s, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
     SET(s, CURLOPT_TCP_KEEPALIVE, 1L);
+    if (spec->dead_peer_s > 0)
+        detect_dead_peer(s, spec->dead_peer_s);
     SET(s, CURLOPT_TIMEOUT_MS, (long)spec->total_timeout_ms);
     SET(s, CURLOPT_BUFFERSIZE, (long)(spec->large_body ? LARGE_BUFFER : SMALL_BUFFER));
 }

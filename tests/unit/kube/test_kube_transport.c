@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The way to the API server: under another name, and through a proxy, which the scripted server plays. */
+#include <linux/filter.h>
+#include <netinet/in.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,9 +9,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
+#include "base/text/buf.h"
 #include "net/http.h"
 #include "unit/kube/kube_fixture.h"
 
@@ -31,7 +36,10 @@ int __wrap_dc_http_start(struct dc_http *http, const struct dc_http_spec *spec,
     for (const char *const *line = spec->headers; *line; line++)
         if (strncmp(*line, "Host:", strlen("Host:")) == 0)
             (void)snprintf(host, sizeof host, "%s", *line);
-    return __real_dc_http_start(http, spec, events, ret, err);
+    struct dc_http_spec faster = *spec;
+
+    faster.dead_peer_s /= 10;
+    return __real_dc_http_start(http, &faster, events, ret, err);
 }
 
 static int set_up(void **state)
@@ -104,12 +112,51 @@ static void reaches_this_machine_without_it(void **state)
         "GET /api/");
 }
 
+/* The server's end drops all packets, like a machine that has lost power. */
+static void gives_up_a_dead_connection(void **state)
+{
+    const struct dc_kube_request request = {
+        .verb = DC_KUBE_GET, .ref = {DC_KUBE_NODE, NULL, "n", NULL}, .timeout_ms = 600000};
+    struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
+    const struct sock_fprog filter = {.len = 1, .filter = &drop};
+    struct sockaddr_in address = {.sin_family = AF_INET,
+                                  .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t length = sizeof address;
+    const int listener = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    struct dc_err err = {0};
+    struct dc_kube *kube;
+    unsigned answers = 0;
+    int connection = -1;
+
+    (void)state;
+    assert_int_equal(bind(listener, (struct sockaddr *)&address, length), 0);
+    assert_int_equal(getsockname(listener, (struct sockaddr *)&address, &length), 0);
+    assert_int_equal(listen(listener, 1), 0);
+    struct dc_kube_config config = {
+        .server = dc_asprintf("http://127.0.0.1:%d", ntohs(address.sin_port))};
+
+    assert_int_equal(dc_kube_new(fx.loop, &config, "test", &kube, &err), 0);
+    assert_int_equal(dc_kube_start(kube, &request, count_answer, &answers, NULL, &err), 0);
+    for (int i = 0; i < 600 && connection < 0; i++) {
+        assert_false(kube_reaches(&fx, &answers, 1, 100));
+        connection = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+    }
+    assert_int_equal(
+        setsockopt(connection, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter), 0);
+    assert_int_equal(close(listener), 0);
+    assert_true(kube_reaches(&fx, &answers, 1, 50000));
+    assert_int_equal(close(connection), 0);
+    dc_kube_free(kube);
+    dc_kube_config_done(&config);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(names_the_server_for_tls_alone, set_up, tear_down),
         cmocka_unit_test_setup_teardown(takes_the_proxy_of_the_environment, set_up, tear_down),
         cmocka_unit_test_setup_teardown(reaches_this_machine_without_it, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(gives_up_a_dead_connection, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
