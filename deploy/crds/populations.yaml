@@ -67,6 +67,12 @@ spec:
                   format: int64
                   minimum: 0
                   description: Number of the attempt, starting with 1.
+                failingSince:
+                  type: string
+                  format: date-time
+                  description: >-
+                    Time since which Decant has been retrying without progress. Absent while the PVC progresses or
+                    waits for a user.
                 lastError:
                   type: string
                   maxLength: 32768

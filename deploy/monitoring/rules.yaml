@@ -30,6 +30,15 @@ spec:
             description: >-
               Somebody has to change them or their sources. kubectl get populations -A shows which;
               kubectl describe pvc says what to do.
+        - alert: DecantClaimsStuck
+          expr: max(max_over_time(decant_controller_stuck_claims[3m])) > 0
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            summary: '{{ $value }} PVCs keep failing without progress'
+            description: >-
+              Run kubectl decant doctor to list them with their errors. See "A PVC is stuck" in
+              deploy/docs/tasks/troubleshooting.md.
         - alert: DecantSnapshotsNotStored
           expr: max(decant_controller_export_schedules{state="failing"}) > 0
           for: 30m

@@ -218,8 +218,10 @@ static void measure_claims(void *context)
                                 .agents = dc_count_all_agents(&view, false),
                                 .agents_ready = dc_count_all_agents(&view, true)};
 
-    for (const void *e = NULL; (e = dc_work_next(c->work, c->reconciler, e));)
+    for (const void *e = NULL; (e = dc_work_next(c->work, c->reconciler, e));) {
         s.claims[dc_population_phase(c, dc_work_key(e))]++;
+        s.stuck += dc_population_is_stuck(c, dc_work_key(e), view.wall_ms);
+    }
     dc_count_kept_volumes(&view, s.kept_volumes);
     dc_claims_metrics_state(c->metrics, &s);
 }

@@ -24,6 +24,7 @@ enum family {
     AGENTS,
     SHARED_PODS,
     KEPT_VOLUMES,
+    STUCK,
     N_FAMILIES,
 };
 
@@ -32,6 +33,9 @@ static const struct dc_metric families[N_FAMILIES] = {
                 .help = "Claims that are being filled, by the phase of their Population.",
                 .kind = DC_METRIC_GAUGE,
                 .labels = {"phase"}},
+    [STUCK] = {.name = "decant_controller_stuck_claims",
+               .help = "PVCs that have been failing for five minutes without progress.",
+               .kind = DC_METRIC_GAUGE},
     [CLAIM_SECONDS] = {.name = "decant_controller_claim_seconds",
                        .help = "From a claim's creation until it has its filled volume.",
                        DC_METRIC_SECONDS(dc_long_bounds)},
@@ -84,7 +88,7 @@ struct dc_claims_metrics {
     struct dc_series *claims[DC_PHASE_COUNT];
     struct dc_series *kept_volumes[DC_KEPT_VOLUME_REASONS];
     struct dc_series *retry[DC_CLAIMS_RETRY_COUNT];
-    struct dc_series *pulled, *durable, *ready, *delayed, *agents[2], *shared_pods;
+    struct dc_series *pulled, *durable, *ready, *delayed, *agents[2], *shared_pods, *stuck;
     struct dc_series *claim_seconds, *fill_seconds, *queue_seconds, *queue_age;
 };
 
@@ -137,6 +141,7 @@ static void make_series(struct dc_claims_metrics *m, struct dc_family *retried)
     m->agents[0] = dc_series_of(m->family[AGENTS], "not_ready");
     m->agents[1] = dc_series_of(m->family[AGENTS], "ready");
     m->shared_pods = dc_series_of(m->family[SHARED_PODS]);
+    m->stuck = dc_series_of(m->family[STUCK]);
     m->claim_seconds = dc_series_of(m->family[CLAIM_SECONDS]);
     m->fill_seconds = dc_series_of(m->family[FILL_SECONDS]);
     m->queue_seconds = dc_series_of(m->family[QUEUE_SECONDS]);
@@ -232,6 +237,7 @@ void dc_claims_metrics_state(struct dc_claims_metrics *m, const struct dc_claims
         dc_series_set(m->claims[i], state->claims[i]);
     for (unsigned i = 0; i < DC_KEPT_VOLUME_REASONS; i++)
         dc_series_set(m->kept_volumes[i], state->kept_volumes[i]);
+    dc_series_set(m->stuck, state->stuck);
     dc_series_set(m->ready, state->ready);
     dc_series_set(m->delayed, state->delayed);
     dc_series_set(m->queue_age, state->oldest_ms * DC_NS_PER_MS);

@@ -59,7 +59,7 @@ void dc_claims_metrics_shared_pod(struct dc_claims_metrics *m, size_t claims);
 
 #define DC_PHASE_COUNT (DC_PHASE_Failed + 1)
 struct dc_claims_state {
-    size_t claims[DC_PHASE_COUNT];
+    size_t claims[DC_PHASE_COUNT], stuck;
     size_t ready, delayed; /* in the queue */
     uint64_t oldest_ms;    /* how long the first of the ready ones waits */
     size_t agents, agents_ready;

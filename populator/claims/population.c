@@ -19,6 +19,7 @@
 #include "base/crypto/hash.h"
 #include "base/num.h"
 #include "base/text/json.h"
+#include "claims/failing.h"
 #include "decant/log.h"
 #include "observe/clone.h"
 #include "runtime/frame/health.h"
@@ -51,6 +52,7 @@ struct dc_population {
     TAILQ_ENTRY(dc_population) link;
     uint64_t begun_ms, due_ms; /* nothing is written before due_ms */
     enum dc_phase phase;
+    struct dc_failing failing;
     char *last_error;
     char since[DC_RFC3339_SIZE];
     /* The last Event. One that reports progress alone waits, and is dropped if the claim goes on before it is sent. */
@@ -168,6 +170,7 @@ json_t *dc_status_make(const struct dc_status_fields *f)
     (void)json_object_set_new(status, "rate", gone ? gone : json_null());
     gone = text_or_null(f->last_error);
     (void)json_object_set_new(status, "lastError", gone ? gone : json_null());
+    (void)json_object_set_new(status, "failingSince", json_pack("s?", f->failing_since));
     (void)json_object_set_new(status, "error", make_error(f));
     return dc_health_add(DC_KUBE_POPULATION, NULL, status, false, f->since);
 }
@@ -457,12 +460,17 @@ void dc_population_report(struct dc_claims *c, const struct dc_view *view,
                           report->phase == DC_PHASE_Succeeded ? "" : report->message);
     p->routine = dc_backlog_is_routine(report) && !p->last_error;
     report_event(p, report, out);
-    want_status(p,
-                dc_status_make(&(struct dc_status_fields){.report = report,
-                                                          .fill = &e->fill,
-                                                          .facts = *facts,
-                                                          .last_error = dc_text(p->last_error),
-                                                          .since = p->since}));
+
+    char failing_since[DC_RFC3339_SIZE];
+    dc_failing_update(&p->failing, report, &e->fill, view->wall_ms);
+    dc_clock_rfc3339(p->failing.since_ms, false, failing_since);
+    want_status(p, dc_status_make(&(struct dc_status_fields){
+                       .report = report,
+                       .fill = &e->fill,
+                       .facts = *facts,
+                       .last_error = dc_text(p->last_error),
+                       .failing_since = p->failing.is_current ? failing_since : NULL,
+                       .since = p->since}));
 }
 
 void dc_population_end(struct dc_claims *c, const char *uid, bool claim_gone)
@@ -481,6 +489,14 @@ enum dc_phase dc_population_phase(const struct dc_claims *c, const char *uid)
     const struct dc_population *p = find_population(c, uid);
 
     return p && !p->ending ? p->phase : DC_PHASE_NONE;
+}
+
+bool dc_population_is_stuck(const struct dc_claims *c, const char *uid, int64_t wall_ms)
+{
+    const struct dc_population *p = find_population(c, uid);
+
+    return p && !p->ending && p->failing.is_current &&
+           wall_ms - p->failing.since_ms >= DC_STUCK_MS;
 }
 
 bool dc_population_is_written(const struct dc_claims *c, const char *uid)

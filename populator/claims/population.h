@@ -32,6 +32,8 @@ void dc_population_end(struct dc_claims *c, const char *uid, bool claim_gone);
 
 /* The phase that was last reported; DC_PHASE_NONE: none was. */
 enum dc_phase dc_population_phase(const struct dc_claims *c, const char *uid);
+/* See claims/failing.h. */
+bool dc_population_is_stuck(const struct dc_claims *c, const char *uid, int64_t wall_ms);
 /* Whether all that was reported has been written. */
 bool dc_population_is_written(const struct dc_claims *c, const char *uid);
 
@@ -43,6 +45,7 @@ struct dc_status_fields {
     const struct dc_fill_findings *fill;
     struct dc_status_facts facts;
     const char *last_error;
-    const char *since; /* RFC 3339, of the condition */
+    const char *since;         /* RFC 3339, of the condition */
+    const char *failing_since; /* RFC 3339, or NULL */
 };
 json_t *dc_status_make(const struct dc_status_fields *f);

@@ -277,6 +277,21 @@ void cli_check_devices(const struct cli_observation *s, struct cli_findings *f)
 
 /* --- Claims --- */
 
+static bool is_stuck(const struct cli_observation *s, const struct cli_claim *c)
+{
+    return c->failing_s > (int64_t)DC_MIN(s->patience_s, INT64_MAX);
+}
+
+/* The list of findings is cut short, which must not hide a stuck PVC behind waiting ones. */
+static int compare_failing_first(const void *a, const void *b)
+{
+    const struct cli_claim *x = a, *y = b;
+
+    if (x->failing_s != y->failing_s)
+        return x->failing_s > y->failing_s ? -1 : 1;
+    return cli_claim_order(a, b);
+}
+
 static bool report_claim(const struct cli_observation *s, const struct cli_claim *c,
                          struct cli_findings *f)
 {
@@ -288,6 +303,12 @@ static bool report_claim(const struct cli_observation *s, const struct cli_claim
                         "kubectl logs of the leading controller says what it cannot do",
                         "claim %s/%s: the controller has not reported on it for %s", c->ns,
                         c->name, cli_age_text(c->waiting_s, age));
+        return true;
+    }
+    if (is_stuck(s, c)) {
+        cli_add_finding(f, CLI_WRONG, "claims", NULL, "PVC %s/%s has been stuck for %s: %s: %s",
+                        c->ns, c->name, cli_age_text(c->failing_s, age), c->reason,
+                        c->last_error);
         return true;
     }
     if (!cli_claim_failed(c) &&
@@ -314,6 +335,8 @@ void cli_check_claims(const struct cli_observation *s, struct cli_findings *f)
         cli_add_finding(f, CLI_SKIPPED, "claims", NULL, "%s", err.msg);
         return;
     }
+    if (shown.n > 1)
+        qsort(shown.claims, shown.n, sizeof *shown.claims, compare_failing_first);
     for (size_t i = 0; i < shown.n; i++) {
         if (reported == CLAIMS_MAX) {
             cli_add_finding(f, CLI_NOTE, "claims", "decant status -A shows all",

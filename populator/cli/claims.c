@@ -58,11 +58,11 @@ static uint64_t get_bytes(const json_t *status, const char *key)
     return n > 0 ? (uint64_t)n : 0;
 }
 
-static int64_t age_s(const json_t *object, int64_t now_ms)
+static int64_t age_s(const json_t *object, const char *path, int64_t now_ms)
 {
     int64_t made_ms;
 
-    if (!dc_clock_parse(dc_json_text_or_empty(object, "metadata.creationTimestamp"), &made_ms))
+    if (!dc_clock_parse(dc_json_text_or_empty(object, path), &made_ms))
         return -1;
     return now_ms > made_ms ? (now_ms - made_ms) / 1000 : 0;
 }
@@ -106,7 +106,8 @@ bool cli_claim_read(const json_t *claim, const json_t *population, int64_t now_m
     *ret = (struct cli_claim){
         .ns = dc_json_text_or_empty(object, "metadata.namespace"),
         .name = dc_json_text_or_empty(object, "metadata.name"),
-        .waiting_s = age_s(claim ? claim : object, now_ms),
+        .waiting_s = age_s(claim ? claim : object, "metadata.creationTimestamp", now_ms),
+        .failing_s = age_s(status, "failingSince", now_ms),
     };
     if (!status)
         return claim && read_bare(claim, ret);

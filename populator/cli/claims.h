@@ -26,6 +26,7 @@ struct cli_claim {
     const char *node;
     const char *reason, *message, *last_error;
     int64_t waiting_s; /* since the claim was made, unless it is done; -1: not known  */
+    int64_t failing_s; /* since status.failingSince; -1: it is not failing */
 };
 
 /* Either may be NULL, not both. False: the claim is none of ours, or is over and done with. */

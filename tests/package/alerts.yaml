@@ -8,6 +8,7 @@ tests:
       - {series: 'decant_controller_leading{pod="a"}', values: '1x60'}
       - {series: 'decant_controller_leading{pod="b"}', values: '0x60'}
       - {series: 'decant_controller_claims{pod="a",phase="Failed"}', values: '0x60'}
+      - {series: 'decant_controller_stuck_claims{pod="a"}', values: '0x47 1 0x11'}
       - {series: 'decant_controller_export_schedules{pod="a",state="failing"}', values: '0x60'}
       - {series: 'decant_controller_queue_oldest_seconds{pod="a"}', values: '0x60'}
       - {series: 'decant_controller_api_requests_total{verb="GET",resource="pods",code="200"}', values: '0+5x60'}
@@ -22,6 +23,7 @@ tests:
     alert_rule_test:
       - {eval_time: 50m, alertname: DecantNobodyLeads, exp_alerts: []}
       - {eval_time: 50m, alertname: DecantClaimsFailed, exp_alerts: []}
+      - {eval_time: 50m, alertname: DecantClaimsStuck, exp_alerts: []}
       - {eval_time: 50m, alertname: DecantSnapshotsNotStored, exp_alerts: []}
       - {eval_time: 50m, alertname: DecantControllerBehind, exp_alerts: []}
       - {eval_time: 50m, alertname: DecantRightMissing, exp_alerts: []}
@@ -44,6 +46,7 @@ tests:
       - {series: 'decant_controller_leading{pod="a"}', values: '1x5 0x60'}
       - {series: 'decant_controller_leading{pod="b"}', values: '0x70'}
       - {series: 'decant_controller_claims{pod="a",phase="Failed"}', values: '3x60'}
+      - {series: 'decant_controller_stuck_claims{pod="a"}', values: '1x37 0 1x21'}
       - {series: 'decant_controller_export_schedules{pod="a",state="failing"}', values: '1x60'}
       - {series: 'decant_controller_queue_oldest_seconds{pod="a"}', values: '9x60'}
       - {series: 'decant_controller_api_requests_total{verb="PATCH",resource="persistentvolumes",code="403"}', values: '0+5x60'}
@@ -61,6 +64,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="DecantNobodyLeads", severity="critical"}', value: 1}
           - {labels: '{alertname="DecantClaimsFailed", severity="warning"}', value: 1}
+          - {labels: '{alertname="DecantClaimsStuck", severity="warning"}', value: 1}
           - {labels: '{alertname="DecantSnapshotsNotStored", severity="warning"}', value: 1}
           - {labels: '{alertname="DecantControllerBehind", severity="warning"}', value: 1}
           - {labels: '{alertname="DecantRightMissing", severity="critical"}', value: 1}

@@ -70,6 +70,61 @@ static void renew_token_with_ca(void)
     sim_within(2 * SIM_MINUTE, strcmp(get_token(upload), before) != 0);
 }
 
+static bool is_failing(const json_t *claim)
+{
+    return dc_json_str(population_of(claim), "status.failingSince") != NULL;
+}
+
+static bool counts_stuck(unsigned n)
+{
+    return strstr(sim_metrics(), sim_text("\ndecant_controller_stuck_claims %u\n", n)) != NULL;
+}
+
+static void report_stuck_until_recovery(void)
+{
+    sim_source(URL)->http_status = 503;
+    const json_t *claim = create_claim("disk", create_import("image", URL), "");
+
+    sim_await(is_failing(claim));
+    assert_true(counts_stuck(0));
+    sim_within(6 * SIM_MINUTE, counts_stuck(1));
+    sim_source(URL)->http_status = 0;
+    await_filled(claim, URL);
+    assert_true(counts_stuck(0));
+    sim_require_if_calm(!is_failing(claim));
+}
+
+static bool reject_fills(struct sim_call *call)
+{
+    if (strcmp(call->method, "StartFill") != 0)
+        return false;
+    (void)dc_fail(&call->err, DC_UNAVAILABLE, 0, "no route to host");
+    return true;
+}
+
+/* Replacing the pod again and again is not progress. */
+static void report_unreachable_workers(void)
+{
+    allow_worker_pods();
+    sim_serve_calls(reject_fills);
+    create_claim("disk", create_import("image", URL), "");
+    sim_within(10 * SIM_MINUTE, counts_stuck(1));
+    sim_serve_calls(NULL);
+}
+
+static void wait_for_users_without_alarm(void)
+{
+    const json_t *missing = sim_yaml("{kind: Import, metadata: {namespace: app, name: later}}");
+    const json_t *unsent = create_claim("unsent", create_upload("image"), "");
+    const json_t *early = create_claim("early", missing, "");
+
+    sim_run_for(SIM_HOUR);
+    assert_true(is_waiting_for(unsent, "WaitingForUpload"));
+    assert_true(is_waiting_for(early, "SourceObjectNotFound"));
+    assert_false(is_failing(unsent) || is_failing(early));
+    assert_true(counts_stuck(0));
+}
+
 /* --- The scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -91,6 +146,9 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(probe_for_worker_from_another_node, with_pods, 1), .certificates = true},
     {SCENARIO(replace_unreachable_worker, with_pods, 3), .certificates = true},
     {SCENARIO(renew_token_with_ca, with_agents, 1), .certificates = true},
+    {SCENARIO(report_stuck_until_recovery, with_agents, 1)},
+    {SCENARIO(report_unreachable_workers, with_pods, 1), .certificates = true},
+    {SCENARIO(wait_for_users_without_alarm, with_agents, 1), .certificates = true},
 };
 
 SIM_MAIN(scenarios)

@@ -256,6 +256,7 @@ enum fault {
     CLAIM_WAITS,
     CLAIM_YOUNG,
     CLAIM_FAILED,
+    CLAIM_STUCK,
     CLAIM_NOT_SEEN,
     SERVER_SAYS_500,
     FAULTS,
@@ -482,6 +483,9 @@ static void break_storage(struct cli_observation *s, enum fault what)
     case CLAIM_FAILED:
         put_claim(s, IS_FAILED, 5);
         break;
+    case CLAIM_STUCK:
+        put_claim(s, "{\"phase\":\"Filling\",\"failingSince\":\"2020-01-01T00:00:00Z\"}", 5);
+        break;
     case CLAIM_NOT_SEEN:
         put_claim(s, NULL, 60);
         break;
@@ -559,6 +563,7 @@ static const struct {
      "n/c (Pending, made 15 min ago): ClassMissing: no class x"},
     {CLAIM_YOUNG, CLI_OK, 0, "claims", "none of 1"},
     {CLAIM_FAILED, CLI_NOTE, 0, "claims", "ChecksumMismatch: other bytes"},
+    {CLAIM_STUCK, CLI_WRONG, 1, "claims", "has been stuck for"},
     {CLAIM_NOT_SEEN, CLI_WRONG, 1, "claims", "the controller has not reported on it for "},
 };
 

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/failing.h - tells a PVC that keeps failing from one that progresses or waits for a user.
+ *
+ * Decant retries without limit, so the phase does not show the difference.
+ */
+#pragma once
+#include "observe/entry.h"
+
+/* After failing for this long, a PVC counts as stuck. */
+#define DC_STUCK_MS 300000
+
+/* Zero-initialise. */
+struct dc_failing {
+    int64_t since_ms; /* Wall time of the first failure after the last progress, or 0. */
+    bool is_current;  /* The latest report is a failure, or the attempt that follows one. */
+    enum dc_phase furthest;
+    uint64_t progress;
+};
+
+void dc_failing_update(struct dc_failing *f, const struct dc_report *report,
+                       const struct dc_fill_findings *fill, int64_t wall_ms);
