@@ -198,6 +198,28 @@ void reads_only_what_has_changed(void)
     assert_true(intact_is(&s, "Damaged", old));
 }
 
+void records_separate_snapshots(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "");
+
+    for (int is_group = 0; is_group <= 1; is_group++) {
+        const char *name = take_scheduled(s.schedule, (struct snapshot){0});
+
+        sim_patch_status(sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, name),
+                         "{sourceIndications: [{indication: Online, message: used}], "
+                         "volumeGroupSnapshot: {used: %s}}",
+                         is_group ? "true" : "false");
+        sim_await(has_backup(s.export, name));
+        const char *marker =
+            memory_bucket_find(get_bucket(0), in_folder(name, ".decant-owner"), "")->data.data;
+        const char *manifests =
+            memory_bucket_find(get_bucket(0), in_folder(name, "manifests.yaml"), "")->data.data;
+        assert_non_null(strstr(marker, is_group ? "\nindications Online\n"
+                                                : "\nindications SeparateSnapshots,Online\n"));
+        assert_int_equal(strstr(manifests, "at different moments") == NULL, is_group);
+    }
+}
+
 void verdicts_and_holds_outlive_the_cluster(void)
 {
     struct shop s = open_shop(to_bucket("db"), "fullEvery: 1");

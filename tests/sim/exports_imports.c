@@ -122,6 +122,15 @@ static const char *get_lineage(const json_t *claim)
     return dc_json_annotation(sim_latest(claim), DC_NOTE_LINEAGE);
 }
 
+void damage_holds_up_no_new_replica(void)
+{
+    const struct shop s = open_shop(to_bucket("db"), "");
+
+    sim_bucket_put(in_folder(store_line(&s, "line=old"), "data.zst"), NULL);
+    create_import("ifNone: Empty", "");
+    await_empty(create_claim("new-replica"));
+}
+
 void follows_a_bound_sibling(void)
 {
     const struct shop s = open_shop(to_bucket("db"), "");

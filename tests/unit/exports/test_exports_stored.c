@@ -248,9 +248,27 @@ static void chains(void **state)
     }
 }
 
+static void a_full_file_system_gets_more_room(void **state)
+{
+    (void)state;
+    for (int mib = 20; mib <= 53; mib += 33) {
+        dc_autojson json_t *export =
+            json_pack("{s{s{s{ss}}} s{s{s[{ss ss ss si}]} s[{ss s{ss} s{s{s{ss}}}}]}}", "spec",
+                      "destination", "s3", "url", "s3://b/db", "status", "push", "volumes",
+                      "name", "data", "digest", "sha256:0", "content", "archive", "size",
+                      mib << 20, "definitions", "kind", "PersistentVolumeClaim", "metadata",
+                      "name", "data", "spec", "resources", "requests", "storage", "64Mi");
+        dc_autofree char *text = dc_ex_manifests_make(export, &(struct dc_err){0});
+
+        assert_non_null(text);
+        assert_non_null(strstr(text, mib == 20 ? "64Mi" : "73400320"));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_full_file_system_gets_more_room),
         cmocka_unit_test(urls),
         cmocka_unit_test(progress),
         cmocka_unit_test(manifests),
