@@ -163,7 +163,8 @@ void an_empty_start_hides_no_backup(void)
     delete_and_await(claim);
     sim_settle();
     claim = create_claim("data");
-    sim_await(waits_with(claim, sim_text("%s (began empty), %s", empty, good)));
+    sim_await(waits_with(claim, sim_text("%s (began empty before 2026-", empty)) &&
+              waits_with(claim, good));
     sim_patch(import, "{spec: {backup: {name: %s}}}", good);
     await_backup(claim, good);
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text/text_list.h"
+#include "base/time/clock.h"
 #include "base/time/retention.h"
 
 struct dc_lineage dc_backup_lineage(const struct dc_backup *b, const char *volume)
@@ -66,15 +67,27 @@ static bool is_superseded(const struct dc_catalogue *c, const struct dc_backup *
     return false;
 }
 
-static void describe_candidate(const struct dc_backup *b, const char *volume,
-                               char text[DC_CANDIDATES_SIZE])
+/* The right line may have begun empty too, on the workload's first day: its age tells them apart. */
+static void describe_candidate(const struct dc_catalogue *c, const struct dc_backup *b,
+                               const char *volume, char text[DC_CANDIDATES_SIZE])
 {
     const struct dc_lineage l = dc_backup_lineage(b, volume);
-    const char *origin = l.began_empty ? "began empty" : "origin not recorded";
     const size_t len = strlen(text), room = DC_CANDIDATES_SIZE - len;
+    const struct dc_backup *first = c->backups;
+    char origin[sizeof "continues " + sizeof l.from] = "origin not recorded",
+                                             time[DC_RFC3339_SIZE];
 
-    if ((size_t)snprintf(text + len, room, "%s%s (%s%s)", len > 0 ? ", " : "", b->name,
-                         l.from[0] ? "continues " : origin, l.from) >= room)
+    while (first < b &&
+           !(is_candidate(first, b, volume) && dc_descent_continues(c, b, first, volume)))
+        first++;
+    dc_clock_rfc3339(first->time_s * 1000, false, time);
+    if (l.from[0])
+        (void)snprintf(origin, sizeof origin, "continues %s", l.from);
+    else if (l.line[0])
+        (void)snprintf(origin, sizeof origin, "%s before %s",
+                       l.began_empty ? "began empty" : "created", time);
+    if ((size_t)snprintf(text + len, room, "%s%s (%s)", len > 0 ? ", " : "", b->name, origin) >=
+        room)
         memcpy(text + DC_CANDIDATES_SIZE - sizeof "...", "...", sizeof "...");
 }
 
@@ -89,7 +102,7 @@ bool dc_descent_is_split(const struct dc_catalogue *c, const struct dc_backup *b
 
         if (!is_candidate(other, b, volume) || is_superseded(c, other, b, volume))
             continue;
-        describe_candidate(other, volume, ret);
+        describe_candidate(c, other, volume, ret);
         lines++;
     }
     return lines > 1;
