@@ -73,8 +73,15 @@ static void allow_parts(struct dc_fill *f, uint64_t total)
                                  .width.connections = 1};
 }
 
+/* What decoders must be left with before buffers may take this many bytes. */
+static uint64_t decoders_share(uint64_t buffer_bytes)
+{
+    return buffer_bytes - buffer_bytes / 6;
+}
+
 /*
- * A quarter at least is left for decoders: whether there are any is known later. Returns it.
+ * Returns what is left for decoders: whether there are any is known later. It never shrinks as the
+ * total grows, so more memory cannot make an image fail.
  */
 static uint64_t memory_divide(struct dc_fill *f)
 {
@@ -84,7 +91,7 @@ static uint64_t memory_divide(struct dc_fill *f)
         dc_source_has(&f->request.spec.source, DC_TRAIT_UPLOAD) ? UPLOAD_SLOTS : FILL_SLOTS;
     uint64_t block = BLOCK_MOST, blocks = slots + CARRIED;
 
-    while (block > BLOCK_LEAST && block * blocks > total - total / 4)
+    while (block > BLOCK_LEAST && block * blocks + decoders_share(block * blocks) > total)
         block /= 2;
     dc_sink_options_default(&f->out.options);
     f->out.options.engine = f->request.spec.engine;
@@ -99,7 +106,9 @@ static uint64_t memory_divide(struct dc_fill *f)
     f->source.options.ranges = f->source.range_policy;
     f->source.options.outcome = &f->source.range_outcome;
     allow_parts(f, total);
-    return total - DC_MIN(total, block * blocks);
+    const uint64_t left = total - DC_MIN(total, block * blocks);
+
+    return block == BLOCK_MOST ? left : DC_MIN(left, decoders_share(2 * block * blocks));
 }
 
 int fill_source_open(struct dc_fill *f, struct dc_err *err)
