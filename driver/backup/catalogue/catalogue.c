@@ -135,7 +135,7 @@ static int note_object(void *arg, const struct dc_object *o, struct dc_err *err)
     l->catalogue->is_in_backup |= !slash && identifies_backup(name);
     if (strchr(name, '/'))
         note_deeper(l->catalogue, path);
-    if (!dc_folder_is_plain_name(name) || (slash && !dc_chain_is_name(folder)))
+    if (!dc_folder_is_plain_name(name) || (slash && !dc_folder_is_listed_name(folder)))
         return 0;
     if (++l->count > OBJECTS_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -214,7 +214,10 @@ static bool describe_folder(const char *folder, json_t *objects, struct dc_backu
     /* A copy of a bucket has new dates, and a name may be of a wrong clock. */
     b.time_s = named_s > 0 && (named_s < b.stored_s || b.stored_s == 0) ? named_s : b.stored_s;
     *ret = b;
-    return folder[0] && (is_owned || b.has_index || b.has_manifests || b.is_pushed);
+    /* Users name the directory of a push. Other backups with unusual names are copies. */
+    if (b.is_pushed)
+        return folder[0] != '\0';
+    return dc_chain_is_name(folder) && (is_owned || b.has_index || b.has_manifests);
 }
 
 int dc_catalogue_list(const struct dc_store_folder *top, const char *only,

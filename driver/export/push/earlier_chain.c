@@ -418,6 +418,19 @@ static int read_and_check(const struct dc_store_folder *f, const char *since,
     return 0;
 }
 
+static bool is_in_unlisted_directory(const struct dc_store *store)
+{
+    const char *path = store->path + store->top; /* Empty, or it ends with a slash. */
+    char name[DC_CHAIN_NAME + 2];
+
+    if (!path[0])
+        return false;
+    const char *slash = memrchr(path, '/', strlen(path) - 1), *start = slash ? slash + 1 : path;
+
+    (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(start, "/"), start);
+    return !dc_folder_is_listed_name(name);
+}
+
 int dc_earlier_index_read(const struct dc_store_folder *f, const char *since,
                           struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
                           struct dc_err *why_not, struct dc_err *err)
@@ -427,6 +440,12 @@ int dc_earlier_index_read(const struct dc_store_folder *f, const char *since,
                        "changes since \"%.100s\": expected the name of a folder beside that of "
                        "the chain, with letters, digits, '.', '-' and '_'",
                        since);
+    if (is_in_unlisted_directory(f->store)) {
+        (void)dc_fail(why_not, DC_PRECONDITION, 0,
+                      "the target directory is hidden or has an unprintable name, so pruning "
+                      "could delete the backup that it would depend on");
+        return 0;
+    }
     if (read_and_check(f, since, ret, ret_versions, err) == 0)
         return 0;
     dc_chain_index_done(ret);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
 
@@ -31,6 +32,15 @@ struct dc_store_folder dc_folder_locate(const struct dc_store_folder *f, const c
 bool dc_folder_is_plain_name(const char *name)
 {
     return name[strspn(name, ".")] && !name[strspn(name, NAME_CHARACTERS)];
+}
+
+bool dc_folder_is_listed_name(const char *name)
+{
+    bool is_visible = name[0] && name[0] != '.' && strlen(name) <= DC_CHAIN_NAME;
+
+    while (is_visible && *name)
+        name += dc_visible_char(name, &is_visible);
+    return is_visible;
 }
 
 /* --- One object --- */

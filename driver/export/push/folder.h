@@ -37,6 +37,8 @@ struct dc_store_folder dc_folder_locate(const struct dc_store_folder *f, const c
 
 /* Letters, digits, '.', '-' and '_', as in all names that Decant gives. */
 bool dc_folder_is_plain_name(const char *name);
+/* Whether the catalogue sees a backup in a directory of this name: printable, and not hidden. */
+bool dc_folder_is_listed_name(const char *name);
 
 /* --- Reading. DC_NOT_FOUND: there is no such object. --- */
 

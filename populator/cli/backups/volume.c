@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text.h"
 #include "chain/names.h"
 #include "decode/decode.h"
 #include "filter/filter.h"
@@ -27,12 +28,15 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
     struct dc_source_options options;
     struct dc_source *source = NULL;
     const json_t *import = json_object_get(volume, "import");
-    dc_autofree char *path =
-        dc_asprintf("%s/%s%s", b->name, dc_json_text_or_empty(volume, "object"),
-                    backups_version(store, volume));
+    dc_autobuf struct dc_buf path = DC_BUF(8192);
 
     *ret = (struct backups_volume){.store = store};
-    if (!path)
+    if (dc_starts_with(store->url, "http"))
+        (void)dc_buf_add_escaped(&path, b->name, "");
+    else
+        (void)dc_buf_adds(&path, b->name);
+    if (!dc_buf_addf(&path, "/%s%s", dc_json_text_or_empty(volume, "object"),
+                     backups_version(store, volume)))
         return dc_fail(err, DC_NO_MEMORY, 0, "volume");
     /* The index of a pushed backup verifies itself and each block. */
     if (!b->is_pushed && dc_checksum_parse(dc_json_text_or_empty(import, "spec.checksum"),
@@ -40,7 +44,7 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
         err->kind = DC_CORRUPT;
         return dc_wrap(err, "its checksum in the manifests");
     }
-    dc_autofree char *url = dc_chain_locate(store->url, path, err);
+    dc_autofree char *url = dc_chain_locate(store->url, path.data, err);
     spec.url = url;
     spec.key = b->encrypted ? spec.key : NULL;
     dc_source_options_default(&options);
