@@ -291,7 +291,11 @@ static int compare_backups(const void *first, const void *second)
     const int64_t a_s = DC_MAX(a->record.time_s, a->time_s),
                   b_s = DC_MAX(b->record.time_s, b->time_s);
 
-    return a_s != b_s ? (a_s > b_s ? 1 : -1) : strcmp(a->name, b->name);
+    if (a_s != b_s)
+        return a_s > b_s ? 1 : -1;
+    if (a->record.clock_ms != b->record.clock_ms)
+        return a->record.clock_ms > b->record.clock_ms ? 1 : -1;
+    return strcmp(a->name, b->name);
 }
 
 /* The place of the last one that the backup at i needs, if that stands behind it; else i. */

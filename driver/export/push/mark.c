@@ -30,13 +30,18 @@ void dc_mark_line(const char *text, const char *key, char *ret, size_t size)
             *ret = '?';
 }
 
-int64_t dc_mark_time(const char *text, const char *key)
+static int64_t read_number(const char *text, const char *key, uint64_t max)
 {
     char digits[24];
-    uint64_t time_s;
+    uint64_t value;
 
     dc_mark_line(text, key, digits, sizeof digits);
-    return dc_parse_u64(digits, &time_s) && time_s <= DC_LAST_DATE_S ? (int64_t)time_s : 0;
+    return dc_parse_u64(digits, &value) && value <= max ? (int64_t)value : 0;
+}
+
+int64_t dc_mark_time(const char *text, const char *key)
+{
+    return read_number(text, key, DC_LAST_DATE_S);
 }
 
 void dc_mark_add_line(struct dc_buf *text, const char *key, const char *value)
@@ -59,6 +64,7 @@ void dc_mark_parse_owner(const char *mark, const char *name, struct dc_folder_ow
 void dc_mark_parse_record(const char *mark, struct dc_folder_record *ret)
 {
     ret->time_s = dc_mark_time(mark, "\ntime ");
+    ret->clock_ms = read_number(mark, "\nclock ", INT64_MAX);
     dc_mark_line(mark, "\nzone ", ret->zone, sizeof ret->zone);
     dc_mark_line(mark, "\nsince ", ret->since, sizeof ret->since);
     dc_mark_line(mark, "\nindications ", ret->indications, sizeof ret->indications);
@@ -81,6 +87,8 @@ void dc_mark_begin(struct dc_buf *mark, const char *owner, const char *owner_nam
 void dc_mark_add_record(struct dc_buf *mark, const struct dc_folder_record *record)
 {
     (void)dc_buf_addf(mark, "\ntime %" PRId64, record->time_s);
+    if (record->clock_ms > 0)
+        (void)dc_buf_addf(mark, "\nclock %" PRId64, record->clock_ms);
     dc_mark_add_line(mark, "\nzone ", record->zone);
     dc_mark_add_line(mark, "\nsince ", record->since);
     dc_mark_add_line(mark, "\nindications ", record->indications);

@@ -40,6 +40,7 @@ struct dc_folder_owner {
 /* What a copy of the bucket would not show otherwise. A zeroed one is none. */
 struct dc_folder_record {
     int64_t time_s;
+    int64_t clock_ms; /* The writer's own time, which orders pushes within a second; or 0. */
     char zone[65], since[DC_OWNER_TEXT], indications[200];
 };
 

@@ -8,6 +8,7 @@
 #include "age/age.h"
 #include "base/num.h"
 #include "base/text/text.h"
+#include "base/time/clock.h"
 #include "chain/backup_names.h"
 #include "decant/cleanup.h"
 #include "push/mark.h"
@@ -147,6 +148,7 @@ int dc_standalone_write_marker(const struct dc_store_folder *f, const char *bloc
         (is_marked && dc_folder_read(f, name, &earlier, err) != 0))
         return -1;
     record.time_s = dc_store_now(f->store);
+    record.clock_ms = dc_clock_wall_ms();
     (void)snprintf(record.since, sizeof record.since, "%s", since ? since : "");
     dc_mark_begin(&text, DC_PUSH_OWNER, "decant push");
     /* Objects are deleted in this order, so what is left never looks complete. */
