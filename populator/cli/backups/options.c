@@ -324,9 +324,9 @@ void backups_tables_init(struct backups_tables *t, struct backups_settings *s)
         t->words[i][0] = (struct dc_word){
             .name = "URL",
             .value = &s->url,
-            .help = "The url of the VolumeExport that has stored the backups: "
-                    "s3://BUCKET/FOLDER or https://ENDPOINT/BUCKET/FOLDER. Or a directory with "
-                    "a copy of that folder, as a path that begins with / or ./"};
+            .help = "Where a VolumeExport or decant push has stored the backups: "
+                    "s3://BUCKET/PREFIX, https://ENDPOINT/BUCKET/PREFIX, or a directory whose "
+                    "path begins with / or ./"};
         t->words[i][1] = (struct dc_word){.name = commands[i].word,
                                           .value = &s->name,
                                           .help = commands[i].help,
