@@ -254,7 +254,8 @@ static void find_doubtful_spares(struct dc_view *view, struct dc_cache_observati
     for (size_t i = 0; i < s->n; i++) {
         const json_t *claim = json_array_get(s->claims, i);
 
-        s->items[i].maybe_used = s->items[i].spare && !json_object_get(unused, dc_uid(claim)) &&
+        s->items[i].maybe_used = s->items[i].spare &&
+                                 !json_is_true(json_object_get(unused, dc_uid(claim))) &&
                                  dc_new_volume_find(view, claim);
         if (s->items[i].maybe_used)
             dc_wake_in(out, SPARE_POLL_MS);

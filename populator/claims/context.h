@@ -35,8 +35,8 @@ struct dc_witnesses {
 
     /* Whether the fields below are up to date. */
     bool is_counted;
-    /* The highest numbers that all reachable agents, and all but one agent, have answered for. */
-    uint64_t answered_by_reachable, answered_by_enough;
+    /* The highest numbers that the reachable agents, all but one, and all have answered for. */
+    uint64_t answered_by_reachable, answered_by_enough, answered_by_all;
     bool has_logs;
     char slowest_node[DC_LABEL_SIZE];
 };

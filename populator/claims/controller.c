@@ -174,7 +174,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     c->observer.proxy_errors = json_object();
     c->witnesses.keys = json_object();
     c->witnesses.batch_timer.fire = dc_wake_witnesses;
-    rt->unused_spares = json_object();
+    c->observer.unused_spares = rt->unused_spares = json_object();
     if (!c->observer.proxy_errors || !c->witnesses.keys || !rt->unused_spares)
         return dc_fail(err, DC_NO_MEMORY, 0, "volume populator");
     if (dc_claims_metrics_new(rt->metrics, &c->metrics, err) != 0)

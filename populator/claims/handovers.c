@@ -81,6 +81,9 @@ void dc_observe_history(struct dc_claims *c, struct dc_view *view, struct dc_obs
     else if (t.history != DC_HISTORY_PENDING &&
              dc_json_annotation(dc_find_holder(view, s), DC_NOTE_ETCD_RESTORED))
         o->volume.history = spare ? DC_HISTORY_GIVEN_TO_OTHER : DC_HISTORY_MAYBE_USED;
+    else if (t.history != DC_HISTORY_PENDING && !t.is_complete &&
+             o->hidden.route.supply == DC_SUPPLY_SPARE)
+        o->volume.history = DC_HISTORY_GIVEN_TO_OTHER;
 }
 
 void dc_note_new_attempt(struct dc_action_run *run, const json_t *hidden)

@@ -7,7 +7,8 @@
 #include "claims/witnesses.h"
 #include "runtime/storage/destroy.h"
 
-#define POLL_MS 1000u
+#define POLL_MS         1000u
+#define ABSENCE_POLL_MS 10000u
 
 /* The PVC that has had the spare is taking it again. */
 static bool is_reclaimed(struct dc_view *view, const json_t *spare, const json_t *handover)
@@ -27,6 +28,20 @@ static void withdraw_clearance(void *context, void *state)
     (void)json_object_del(dc_work_runtime(c->work)->unused_spares, dc_work_key(state));
 }
 
+/* One agent may have the only record, and PVCs can do without spares, so all have to answer. */
+static void judge_spare(struct dc_view *view, const json_t *spare, const struct dc_testimony *t,
+                        struct dc_outcome *out)
+{
+    const struct dc_claims *c = view->context;
+    const bool is_pending = t->history == DC_HISTORY_PENDING;
+
+    if (!t->is_complete)
+        dc_wake_in(out, is_pending ? POLL_MS : ABSENCE_POLL_MS);
+    if (!is_pending || view->now_ms - t->asked_ms >= POLL_MS)
+        out->incomplete |= !dc_json_put(dc_work_runtime(c->work)->unused_spares, dc_uid(spare),
+                                        json_boolean(t->is_complete));
+}
+
 static void reconcile_spare(struct dc_view *view, const json_t *spare, void *state,
                             struct dc_outcome *out)
 {
@@ -39,11 +54,9 @@ static void reconcile_spare(struct dc_view *view, const json_t *spare, void *sta
         return;
     const struct dc_testimony t = dc_ask_witnesses(c, view, dc_uid(spare), NULL);
 
-    if (t.history == DC_HISTORY_PENDING)
-        dc_wake_in(out, POLL_MS);
-    else if (!t.handover && !dc_json_annotation(spare, DC_NOTE_ETCD_RESTORED))
-        out->incomplete |=
-            !dc_json_put(dc_work_runtime(c->work)->unused_spares, dc_uid(spare), json_true());
+    if (t.history == DC_HISTORY_PENDING ||
+        (!t.handover && !dc_json_annotation(spare, DC_NOTE_ETCD_RESTORED)))
+        judge_spare(view, spare, &t, out);
     else if (is_reclaimed(view, spare, t.handover))
         return;
     else if (!dc_json_annotation(volume, DC_NOTE_KEPT))

@@ -28,7 +28,7 @@ struct witness {
     char node[DC_LABEL_SIZE];
 };
 
-/* Every handover is recorded with two agents, so the answer of one can be done without. */
+/* A handover is recorded with two agents if two are up, so imports do not wait for the last one. */
 static void count_answers(struct dc_claims *c)
 {
     struct dc_witnesses *all = &c->witnesses;
@@ -51,6 +51,7 @@ static void count_answers(struct dc_claims *c)
         all->has_logs |= w->has_log;
     }
     all->answered_by_enough = second_lowest == UINT64_MAX ? lowest : second_lowest;
+    all->answered_by_all = lowest;
     all->is_counted = true;
 }
 
@@ -84,15 +85,17 @@ struct dc_testimony dc_ask_witnesses(struct dc_claims *c, struct dc_view *view, 
     const uint64_t number = (uint64_t)dc_json_int(question, "number");
     const struct witness *own = dc_work_state(c->work, &dc_witness_reconciler, dc_uid(writer));
     struct dc_testimony t = {DC_HISTORY_PENDING, json_object_get(question, "handover"),
-                             (uint64_t)dc_json_int(question, "asked"), all->slowest_node};
+                             (uint64_t)dc_json_int(question, "asked"), all->slowest_node,
+                             false};
 
     if (number == 0)
-        return (struct dc_testimony){.history = DC_HISTORY_UNUSED};
+        return (struct dc_testimony){.history = DC_HISTORY_UNUSED, .is_complete = true};
     if (!all->is_counted)
         count_answers(c);
     const bool is_enough = number <= all->answered_by_enough;
 
     dc_view_follow(view, key);
+    t.is_complete = number <= all->answered_by_all;
     if (t.handover)
         t.history = DC_HISTORY_GIVEN_TO_OTHER;
     else if (own && own->is_ready && own->answered < number)
@@ -121,7 +124,7 @@ void dc_forget_key(struct dc_claims *c, const char *key)
 static bool store_handover(struct dc_claims *c, const Decant__V1alpha1__Handover *h)
 {
     json_t *question = json_object_get(c->witnesses.keys, h->key);
-    const char *earlier = dc_json_str(question, "handover.claim_uid");
+    const char *earlier = dc_json_str(json_object_get(question, "handover"), "claim_uid");
     /* Of two PVCs that were to get one spare, nobody knows which has had it. */
     const bool is_disputed = earlier && strcmp(earlier, h->claim_uid) != 0;
 

@@ -20,6 +20,7 @@ struct dc_testimony {
     const json_t *handover; /* The fields of the message Handover, or NULL. */
     uint64_t asked_ms;
     const char *silent_agent;
+    bool is_complete; /* Every agent has answered. */
 };
 
 /* What is known so far. If the pod writer is an agent, its answer is waited for without a limit. */

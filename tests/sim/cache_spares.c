@@ -118,3 +118,30 @@ void drop_spares_of_old_version(void)
     sim_patch(import, "{spec: {cache: {spares: 2}}}");
     sim_await(sim_count(DC_KUBE_PVC, HIDDEN) == 0 && sim_copies("v1") == 1);
 }
+
+static const json_t *find_spare_volume(void)
+{
+    each_cache_claim (spare, DC_CACHE_SPARE)
+        return volume_of(spare);
+    return NULL;
+}
+
+/* The missing agent could have the only record that the spare has gone to a user. */
+void doubt_spare_until_all_agents_answer(void)
+{
+    const json_t *import = prepare_cache(1, ""), *volume = find_spare_volume();
+
+    sim_stop_controller();
+    sim_set_agent_ready("node-2", false);
+    sim_start_controller(NULL);
+    sim_run_for(5 * SIM_MINUTE);
+    const json_t *claim = create_claim("next", import, "");
+
+    await_filled(claim, "v1");
+    assert_string_not_equal(sim_uid(volume_of(claim)), sim_uid(volume));
+    sim_patch(import, "{spec: {cache: null}}");
+    sim_run_for(5 * SIM_MINUTE);
+    assert_non_null(sim_latest(volume));
+    sim_set_agent_ready("node-2", true);
+    sim_await(!sim_latest(volume));
+}

@@ -286,6 +286,7 @@ static const json_t *list_spares(struct dc_view *view, const struct dc_observati
     json_array_foreach (claims, i, claim)
         if (is_of_key(view, claim, DC_CACHE_SPARE, &s->cache.key) &&
             suits_namespace(claim, s) &&
+            !json_is_false(json_object_get(s->observer->unused_spares, dc_uid(claim))) &&
             dc_cache_request(claim) == s->observed.claim.request_bytes)
             (void)json_array_append(volumes,
                                     (json_t *)(uintptr_t)find_spare_volume(view, claim));

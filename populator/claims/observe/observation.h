@@ -60,6 +60,8 @@ struct dc_observer {
     struct dc_asked_snapshot asked[DC_ASKED_SNAPSHOTS];
     /* The UID of a proxy PVC -> {"count", "message"} of its ProvisioningFailed events. */
     json_t *proxy_errors;
+    /* The UID of a spare -> true, or false while an agent has not confirmed it. Borrowed. */
+    const json_t *unused_spares;
     char last_fill[256]; /* the node that was last chosen for a fill */
 };
 void dc_observer_done(struct dc_observer *observer);
