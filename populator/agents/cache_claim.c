@@ -17,6 +17,7 @@
 #include "plan/plan.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/claim_data.h"
+#include "runtime/storage/kept_volume.h"
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/storage_class.h"
 
@@ -380,7 +381,8 @@ static json_t *copy_lasting_notes(const json_t *cached)
     void *next;
 
     json_object_foreach_safe (notes, next, key, value)
-        if (is_of_binding(key) || strcmp(key, DC_NOTE_CACHE_USED) == 0)
+        if (is_of_binding(key) || strcmp(key, DC_NOTE_CACHE_USED) == 0 ||
+            strcmp(key, DC_NOTE_ETCD_RESTORED) == 0)
             (void)json_object_del(notes, key);
     return notes;
 }

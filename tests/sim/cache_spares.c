@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "runtime/storage/kept_volume.h"
 #include "sim/cache_world.h"
 
 static bool has_quota;
@@ -144,4 +145,21 @@ void doubt_spare_until_all_agents_answer(void)
     assert_non_null(sim_latest(volume));
     sim_set_agent_ready("node-2", true);
     sim_await(!sim_latest(volume));
+}
+
+void replace_marked_spare_once(void)
+{
+    size_t kept = 0;
+
+    prepare_cache(1, "");
+    const json_t *first = find_spare_volume();
+
+    sim_each (claim, DC_KUBE_PVC, HIDDEN)
+        sim_patch(claim, "{metadata: {annotations: {" DC_NOTE_ETCD_RESTORED ": 'true'}}}");
+    sim_run_for(5 * SIM_MINUTE);
+    sim_each (volume, DC_KUBE_PV, NULL)
+        kept += dc_json_annotation(volume, DC_NOTE_KEPT) != NULL;
+    assert_int_equal(kept, 1);
+    assert_null(dc_json_annotation(sim_latest(first), DC_NOTE_KEPT_FOR));
+    assert_int_equal(count_spares("v1"), 1);
 }

@@ -35,6 +35,7 @@ void go_on_beside_refused_spares(void);
 void take_spares(void);
 void take_spare_of_node(void);
 void doubt_spare_until_all_agents_answer(void);
+void replace_marked_spare_once(void);
 void lose_spare_while_taking(void);
 void drop_spares_of_old_version(void);
 

@@ -757,6 +757,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(take_spares, roomy, 8)},
     {BY_PODS(take_spares, 1)},
     {SCENARIO(take_spare_of_node, roomy, 1), .certificates = true},
+    {SCENARIO(replace_marked_spare_once, roomy, 1)},
     {SCENARIO(doubt_spare_until_all_agents_answer, roomy, 1)},
     {SCENARIO(lose_spare_while_taking, roomy, 4)},
     {SCENARIO(drop_spares_of_old_version, roomy, 1)},

@@ -163,7 +163,8 @@ void dc_keep_volume(struct dc_outcome *out, const json_t *volume, enum dc_kept_r
     if (!dc_json_at(volume, "metadata.annotations"))
         dc_kube_patch_add(&patch, json_object(), "metadata", "annotations");
     set_annotation(&patch, DC_NOTE_KEPT, dc_kept_reasons[reason].name);
-    set_annotation(&patch, DC_NOTE_KEPT_FOR, owner);
+    if (owner[0])
+        set_annotation(&patch, DC_NOTE_KEPT_FOR, owner);
     if (reason == DC_KEPT_SHARED || reason == DC_KEPT_NOT_EMPTY)
         set_annotation(&patch, DC_NOTE_PRIVATE, "false");
     /* No provisioner deletes a volume that it did not create, and its policy is not ours (I3). */
