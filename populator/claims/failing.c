@@ -30,17 +30,21 @@ void dc_failing_update(struct dc_failing *f, const struct dc_report *report,
                        const struct dc_fill_findings *fill, int64_t wall_ms)
 {
     static const char *const attempts[] = {"Filling", "Probing", "WorkerStarting", NULL};
-    const uint64_t progress =
-        fill->pulled_bytes + fill->durable_bytes + fill->verified_bytes + fill->written_files;
+    const uint64_t stored = fill->durable_bytes + fill->verified_bytes + fill->written_files;
+    const uint64_t progress = stored + fill->pulled_bytes;
 
     if (report->phase == DC_PHASE_Succeeded || waits_for_user(report)) {
         *f = (struct dc_failing){0};
         return;
     }
-    /* Each attempt starts with its counters at zero, and may go through earlier phases again. */
-    if (report->phase > f->furthest || (progress > 0 && progress != f->progress))
-        *f = (struct dc_failing){.furthest = DC_MAX(f->furthest, report->phase),
-                                 .progress = progress};
+    /* Repeating the work of an earlier attempt is no failure, but it does not reset the clock. */
+    if (report->phase > f->furthest || stored > f->most_stored)
+        f->since_ms = 0;
+    if (report->phase > f->furthest || progress > f->progress)
+        f->is_current = false;
+    f->furthest = DC_MAX(f->furthest, report->phase);
+    f->most_stored = DC_MAX(f->most_stored, stored);
+    f->progress = progress;
     f->is_current =
         report->event == DC_EVENT_WARNING || (f->is_current && has_reason(report, attempts));
     if (f->is_current && f->since_ms == 0)

@@ -15,7 +15,7 @@ struct dc_failing {
     int64_t since_ms; /* Wall time of the first failure after the last progress, or 0. */
     bool is_current;  /* The latest report is a failure, or the attempt that follows one. */
     enum dc_phase furthest;
-    uint64_t progress;
+    uint64_t progress, most_stored;
 };
 
 void dc_failing_update(struct dc_failing *f, const struct dc_report *report,

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
+#include "claims/failing.h"
 #include "claims/population.h"
 
 static json_t *make(enum dc_phase phase, const struct dc_fill_findings *fill,
@@ -49,6 +50,29 @@ static void test_filling(void **state)
     assert_string_equal(dc_json_str(condition, "status"), "False");
     assert_string_equal(dc_json_str(condition, "reason"), "Why");
     assert_string_equal(dc_json_str(condition, "message"), "because");
+}
+
+static void test_failing_at_the_same_byte(void **state)
+{
+    static const struct dc_report running = {.phase = DC_PHASE_Filling, .reason = "Filling"};
+    static const struct dc_report failed = {
+        .phase = DC_PHASE_Filling, .event = DC_EVENT_WARNING, .reason = "SourceUnreachable"};
+    struct dc_failing f = {0};
+
+    (void)state;
+    for (unsigned attempt = 1; attempt <= 3; attempt++) {
+        dc_failing_update(&f, &running, &(struct dc_fill_findings){0}, attempt);
+        dc_failing_update(&f, &running, &(struct dc_fill_findings){.durable_bytes = 1},
+                          attempt);
+        assert_false(f.is_current);
+        dc_failing_update(
+            &f, &failed,
+            &(struct dc_fill_findings){.durable_bytes = 2, .pulled_bytes = attempt}, attempt);
+        assert_true(f.is_current);
+        assert_int_equal(f.since_ms, 1);
+    }
+    dc_failing_update(&f, &failed, &(struct dc_fill_findings){.durable_bytes = 3}, 4);
+    assert_int_equal(f.since_ms, 4);
 }
 
 /* All written is not all verified. */
@@ -152,9 +176,13 @@ static void test_not_in_backups(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_filling),         cmocka_unit_test(test_not_yet_all),
-        cmocka_unit_test(test_size_unknown),    cmocka_unit_test(test_succeeded),
-        cmocka_unit_test(test_strategy),        cmocka_unit_test(test_not_in_backups),
+        cmocka_unit_test(test_filling),
+        cmocka_unit_test(test_not_yet_all),
+        cmocka_unit_test(test_failing_at_the_same_byte),
+        cmocka_unit_test(test_size_unknown),
+        cmocka_unit_test(test_succeeded),
+        cmocka_unit_test(test_strategy),
+        cmocka_unit_test(test_not_in_backups),
         cmocka_unit_test(test_refusing_driver),
     };
 
