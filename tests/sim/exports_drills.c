@@ -263,7 +263,9 @@ void finds_a_flipped_bit(void)
     await_drill();
     sim_allow_faults(false);
     assert_true(proven_is("False", "Damaged", "volume logs"));
-    assert_true(export_is(world.export, "Scheduled", "Damaged"));
+    sim_require_if_calm(export_is(world.export, "Scheduled", "Damaged"));
+    sim_await(
+        export_is(world.export, "Scheduled", "Damaged")); /* after a lost call is repeated */
     assert_true(dc_json_at(get_entry(latest), "damage") &&
                 dc_json_at(get_entry(base), "suspect"));
     assert_true(!sim_is_calm() || sim_events(world.export, "BackupDamaged") == 1);
