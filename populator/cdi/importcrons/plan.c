@@ -311,6 +311,14 @@ static void report_latest(const struct dc_ic_observed *o, struct dc_ic_condition
                       why_no_snapshot(o));
 }
 
+static const char *explain_missing_digest(const struct dc_ic_observed *o)
+{
+    if (o->poll.problem[0])
+        return o->poll.problem;
+    return o->follows_claim ? "the claim that is the source does not exist yet"
+                            : "the source has not been read yet";
+}
+
 static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_condition *c)
 {
     const char *datasource = o->datasource.name;
@@ -328,10 +336,7 @@ static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_conditi
                       "and not supported; create the DataImportCron again with url: "
                       "docker://HOST/NAME:TAG");
     else if (!o->digest[0])
-        set_condition(c, false, "NoDigest", "%s",
-                      o->poll.problem[0] ? o->poll.problem
-                      : o->follows_claim ? "the claim that is the source does not exist yet"
-                                         : "the source has not been read yet");
+        set_condition(c, false, "NoDigest", "%s", explain_missing_digest(o));
     else if (!o->has_image && o->refusal[0])
         set_condition(c, false, "Outdated", "the import cannot be created: %s", o->refusal);
     else if (!o->has_image)
