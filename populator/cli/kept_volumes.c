@@ -4,9 +4,9 @@
 #include "cli/claims.h"
 #include "cli/locate.h"
 #include "cli/text.h"
+#include "cli/wait.h"
 #include "kube/object.h"
 #include "runtime/storage/kept_volume.h"
-#include "cli/wait.h"
 
 enum { MAX_FINDINGS = 10, INDENT = 4 };
 

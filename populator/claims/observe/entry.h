@@ -21,10 +21,7 @@
 struct dc_entry;
 struct dc_fill_stream;
 
-/*
- * Texts that most claims have none of, and thousands of claims are under way: they are kept where there
- * are any, and are NULL elsewhere. Longer ones are cut.
- */
+/* Texts are NULL when empty, to save memory with thousands of PVCs. Longer ones are cut. */
 #define DC_TEXT_SIZE 640
 /* Keep a copy of value. False: out of memory, and then there is none. */
 bool dc_text_set(char **text, const char *value);
