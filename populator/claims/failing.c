@@ -2,34 +2,26 @@
 /* claims/failing.c - follows the reports about a PVC to see whether it keeps failing. */
 #include "claims/failing.h"
 
-#include <string.h>
-
 #include "base/num.h"
-
-static bool has_reason(const struct dc_report *report, const char *const *reasons)
-{
-    while (*reasons && strcmp(*reasons, report->reason) != 0)
-        reasons++;
-    return *reasons != NULL;
-}
+#include "base/text/text_list.h"
 
 static bool waits_for_user(const struct dc_report *report)
 {
-    static const char *const reasons[] = {"CloneNotGranted",      "CloneSourceInUse",
-                                          "CloneSourceNotBound",  "CloneSourceNotFound",
-                                          "NoStorageClass",       "NoUsableBackup",
-                                          "SecretNotFound",       "SourceObjectNotFound",
-                                          "StorageClassNotFound", "UploadRejected",
-                                          "WaitForFirstConsumer", "WaitingForQuota",
-                                          "WaitingForUpload",     NULL};
+    static const char *const reasons[] = {
+        "CloneNotGranted",     "CloneSourceInUse",     "CloneSourceNotBound",
+        "CloneSourceNotFound", "NoStorageClass",       "NoUsableBackup",
+        "SecretNotFound",      "SourceObjectNotFound", "StorageClassNotFound",
+        "UploadRejected",      "WaitForFirstConsumer", "WaitingForQuota",
+        "WaitingForUpload"};
 
-    return report->phase == DC_PHASE_Failed || has_reason(report, reasons);
+    return report->phase == DC_PHASE_Failed ||
+           dc_texts_have(reasons, DC_LEN(reasons), report->reason);
 }
 
 void dc_failing_update(struct dc_failing *f, const struct dc_report *report,
                        const struct dc_fill_findings *fill, int64_t wall_ms)
 {
-    static const char *const attempts[] = {"Filling", "Probing", "WorkerStarting", NULL};
+    static const char *const attempts[] = {"Filling", "Probing", "WorkerStarting"};
     const uint64_t stored = fill->durable_bytes + fill->verified_bytes + fill->written_files;
     const uint64_t progress = stored + fill->pulled_bytes;
 
@@ -46,7 +38,8 @@ void dc_failing_update(struct dc_failing *f, const struct dc_report *report,
     f->most_stored = DC_MAX(f->most_stored, stored);
     f->progress = progress;
     f->is_current =
-        report->event == DC_EVENT_WARNING || (f->is_current && has_reason(report, attempts));
+        report->event == DC_EVENT_WARNING ||
+        (f->is_current && dc_texts_have(attempts, DC_LEN(attempts), report->reason));
     if (f->is_current && f->since_ms == 0)
         f->since_ms = wall_ms;
 }
