@@ -139,7 +139,7 @@ int dc_check_front_quota(struct dc_view *view, const json_t *claim, struct dc_er
     if (!dc_caches_are_filled(view->caches, DC_KUBE_RESOURCEQUOTA))
         return dc_fail(err, DC_UNAVAILABLE, 0,
                        "the controller has not been able to list ResourceQuotas yet. If this "
-                       "persists, apply deploy/rbac/classes.yaml");
+                       "persists, apply deploy/rbac/controller.yaml");
 
     struct limit limits[RESOURCES] = {find_limit(quotas, class, CLAIMS),
                                       find_limit(quotas, class, BYTES)};
