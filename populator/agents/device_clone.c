@@ -11,7 +11,6 @@
 #include "agents/scratch_class.h"
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "plan/known_drivers.h"
 #include "runtime/storage/new_claim.h"
 
 /* Nothing else tells that a driver cannot clone. csi-provisioner tries so often in about 15 seconds. */
@@ -75,8 +74,7 @@ static enum dc_device_clone_step check_bound(const struct dc_device_clone_spec *
 enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec *spec)
 {
     if (!spec->claim || !get_driver(spec)[0] ||
-        !dc_json_text_is(spec->volume, "spec.volumeMode", "Block") ||
-        !dc_driver_stages_devices(get_driver(spec)))
+        !dc_json_text_is(spec->volume, "spec.volumeMode", "Block"))
         return DC_DEVICE_CLONE_NONE;
     const json_t *clone = dc_device_clone_find(spec->view, spec->claim);
 

@@ -11,7 +11,6 @@
 #include "base/num.h"
 #include "base/text/json.h"
 #include "kube/object.h"
-#include "plan/known_drivers.h"
 #include "plan/shared_worker.h"
 
 #define REQUIRED "requiredDuringSchedulingIgnoredDuringExecution"
@@ -45,8 +44,7 @@ static void list_demands(struct dc_view *view, const json_t *pod, struct demands
         if (!d->selected)
             d->selected = dc_json_annotation(claim, DC_NOTE_SELECTED_NODE);
         if (!d->device && dc_json_text_is(volume, "spec.volumeMode", "Block") &&
-            dc_json_at(volume, "spec.csi") &&
-            dc_driver_stages_devices(dc_json_text_or_empty(volume, "spec.csi.driver")))
+            dc_json_at(volume, "spec.csi"))
             d->device = dc_json_annotation(volume, DC_NOTE_SECOND_VOLUME_OF);
     }
 }
