@@ -9,8 +9,7 @@
 #include "base/num.h"
 #include "base/text/json.h"
 #include "kube/object.h"
-#include "plan/known_drivers.h"
-#include "runtime/storage/storage_class.h"
+#include "runtime/storage/traits.h"
 
 /* The default of LUKS2: cryptsetup, DEFAULT_LUKS2_HDR_SIZE. */
 #define LUKS_HEADER_BYTES (16 * DC_MIB)
@@ -22,26 +21,21 @@ enum dc_fill_mode dc_fill_mode_of(struct dc_view *view,
     const struct dc_driver_trust trust = {.listed = dc_is_listed(settings, driver),
                                           .listed_only = settings->listed_only,
                                           .bundled = dc_bundle_of(view, driver)[0],
-                                          .known = dc_driver_is_known(driver)};
+                                          .known = dc_driver_traits(driver)->serves_agents};
 
     return driver[0] ? dc_class_fill_mode(class, trust) : DC_MODE_WORKER;
 }
 
-/* The volume's own attributes count, since a class can be made again with other parameters. */
 bool dc_volume_is_zeroed(const json_t *volume, const json_t *class)
 {
-    const bool is_known =
-        dc_driver_is_rbd(dc_json_text_or_empty(volume, "spec.csi.driver")) &&
-        !dc_parameter_is_on(dc_json_str(volume, "spec.csi.volumeAttributes.encrypted"));
-
     return dc_json_text_is(volume, "spec.volumeMode", "Block") &&
            !dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER) &&
-           dc_declared_or(class, DC_NOTE_ZEROED, is_known);
+           dc_volume_traits(volume, class).new_space == DC_SPACE_ZEROS;
 }
 
 uint64_t dc_class_header_bytes(const json_t *class)
 {
-    const bool has_luks = dc_driver_is_rbd(dc_json_text_or_empty(class, "provisioner")) &&
+    const bool has_luks = dc_class_traits(class).encrypts_with_luks &&
                           dc_parameter_is_on(dc_class_parameter(class, "encrypted"));
 
     return has_luks ? LUKS_HEADER_BYTES : 0;
@@ -49,9 +43,9 @@ uint64_t dc_class_header_bytes(const json_t *class)
 
 bool dc_restores_lose_metadata(const char *driver, const json_t *class)
 {
-    const json_t *own = dc_json_text_is(class, "provisioner", driver) ? class : NULL;
-
-    return !dc_declared_or(own, DC_NOTE_EXACT_RESTORES, !dc_driver_loses_metadata(driver));
+    return dc_json_text_is(class, "provisioner", driver)
+               ? dc_class_traits(class).restores_lose_metadata
+               : dc_driver_traits(driver)->restores_lose_metadata;
 }
 
 bool dc_class_clones_volumes(struct dc_view *view, const json_t *class)
@@ -67,13 +61,5 @@ bool dc_class_clones_volumes(struct dc_view *view, const json_t *class)
     for (size_t i = 0; i < DC_LEN(asked); i++)
         if (asked[i])
             return strcmp(asked[i], "csi-clone") == 0;
-    return dc_driver_is_rbd(dc_json_text_or_empty(class, "provisioner"));
-}
-
-bool dc_restores_in_background(const json_t *volume, const json_t *class)
-{
-    const char *driver = dc_json_text_or_empty(volume, "spec.csi.driver");
-
-    return dc_declared_or(class, DC_NOTE_BACKGROUND_RESTORES,
-                          !dc_driver_is_known(driver) && strcmp(driver, "csi.decant.dev") != 0);
+    return dc_class_traits(class).prefers_volume_clones;
 }

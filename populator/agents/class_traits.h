@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * agents/class_traits.h - how the volumes of a storage class behave: as an administrator has
- * declared it on the class, else as plan/known_drivers.h knows it. A class may be NULL.
+ * declared it on the class, else as runtime/storage/drivers.h knows it. A class may be NULL.
  */
 #pragma once
 #include <stdint.h>
@@ -25,6 +25,3 @@ bool dc_restores_lose_metadata(const char *driver, const json_t *class);
 
 /* Whether a claim is better cloned as a volume than through a snapshot. */
 bool dc_class_clones_volumes(struct dc_view *view, const json_t *class);
-
-/* Whether a restored or cloned volume may still need its source after it is provisioned. */
-bool dc_restores_in_background(const json_t *volume, const json_t *class);

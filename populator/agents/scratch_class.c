@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "plan/known_drivers.h"
+#include "runtime/storage/drivers.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/storage_class.h"
 
@@ -114,7 +114,7 @@ static bool can_read_source(struct dc_view *view, const json_t *class,
 static bool can_be_cleaned_up(const json_t *class, const char *driver)
 {
     return !dc_json_text_is(class, "reclaimPolicy", "Retain") ||
-           dc_class_is_private(class, dc_driver_isolates_volumes(driver));
+           dc_class_is_private(class, dc_driver_traits(driver)->isolates_volumes);
 }
 
 static bool is_usable(struct dc_view *view, const json_t *class,

@@ -10,8 +10,8 @@
 #include "agents/nodes.h"
 #include "base/text/json.h"
 #include "kube/object.h"
-#include "plan/known_drivers.h"
 #include "runtime/process/runtime.h"
+#include "runtime/storage/drivers.h"
 #include "runtime/storage/storage_class.h"
 
 /* A CSI driver is often installed after its classes: a name that looks like one is awaited. */
@@ -19,9 +19,9 @@ static bool needs_front(struct dc_view *view, const json_t *class)
 {
     const char *provisioner = dc_json_text_or_empty(class, "provisioner");
 
-    return dc_class_lacks_csi(class) ||
-           !(strcasestr(provisioner, "csi") || dc_driver_isolates_volumes(provisioner) ||
-             dc_driver_is_installed(view, provisioner));
+    return dc_class_lacks_csi(class) || !(strcasestr(provisioner, "csi") ||
+                                          dc_driver_traits(provisioner)->isolates_volumes ||
+                                          dc_driver_is_installed(view, provisioner));
 }
 
 /* The scheduler knows nothing of marked static volumes, so the pod has to follow its volume. */

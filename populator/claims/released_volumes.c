@@ -6,9 +6,9 @@
 
 #include "agents/device_clone.h"
 #include "claims/witnesses.h"
-#include "plan/known_drivers.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
+#include "runtime/storage/drivers.h"
 #include "runtime/storage/private_storage.h"
 
 static bool is_named(const json_t *volume, const char *prefix)
@@ -54,7 +54,7 @@ static bool is_private(struct dc_view *view, const json_t *volume)
         return false;
     return dc_volume_is_private(
         volume, class,
-        dc_driver_isolates_volumes(dc_json_text_or_empty(volume, "spec.csi.driver")));
+        dc_driver_traits(dc_json_text_or_empty(volume, "spec.csi.driver"))->isolates_volumes);
 }
 
 static void reconcile_volume(struct dc_view *view, const json_t *volume, void *state,

@@ -11,7 +11,7 @@
 #include "base/num.h"
 #include "cli/claims.h"
 #include "cli/text.h"
-#include "plan/known_drivers.h"
+#include "runtime/storage/drivers.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/storage_class.h"
 
@@ -24,7 +24,7 @@
 
 static struct dc_driver_trust find_trust(const json_t *deployment, const char *driver)
 {
-    struct dc_driver_trust trust = {.known = dc_driver_is_known(driver)};
+    struct dc_driver_trust trust = {.known = dc_driver_traits(driver)->serves_agents};
     const json_t *container;
     dc_autojson json_t *listed = cli_option_values(deployment, OPTION);
     size_t i;
@@ -87,7 +87,7 @@ static void add_direct_class(const char *name, const char *driver, struct cli_fi
     dc_autofree char *advice =
         dc_asprintf("prove it: kubectl decant doctor --storage-class %s", name);
 
-    if (dc_driver_is_known(driver) && !dc_driver_was_run(driver))
+    if (dc_driver_traits(driver)->serves_agents && !dc_driver_traits(driver)->was_run)
         cli_add_finding(
             f, CLI_NOTE, "drivers", advice,
             "class %s: driver %s; its direct mode rests on reading its source alone", name,

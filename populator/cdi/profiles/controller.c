@@ -10,6 +10,7 @@
 #include "runtime/frame/health.h"
 #include "runtime/names.h"
 #include "runtime/process/runtime.h"
+#include "runtime/storage/drivers.h"
 
 /* Takes status. Whole: a merge would keep what is not there any more. */
 static void write_status(const struct dc_view *v, struct dc_outcome *out,
@@ -30,7 +31,7 @@ static void write_status(const struct dc_view *v, struct dc_outcome *out,
 /* The class as an owner, beside others; and once the smallest volume, which people may change. */
 static json_t *make_profile_metadata(const json_t *class, const json_t *profile)
 {
-    const struct dc_driver_traits *driver;
+    const struct dc_profile_defaults *driver;
     json_t *owners = json_array(), *owner, *metadata;
     size_t i;
 
@@ -43,7 +44,7 @@ static json_t *make_profile_metadata(const json_t *class, const json_t *profile)
                           "StorageClass", "name", dc_name(class), "uid", dc_uid(class)));
     metadata = json_pack("{ss so ss*}", "name", dc_name(class), "ownerReferences", owners,
                          "resourceVersion", dc_json_str(profile, "metadata.resourceVersion"));
-    (void)dc_driver_find(class, &driver);
+    (void)dc_find_profile_defaults(class, &driver);
     if (driver && driver->least && !dc_json_annotation(profile, DC_CDI_NOTE_LEAST))
         (void)dc_json_put(metadata, "annotations",
                           json_pack("{ss}", DC_CDI_NOTE_LEAST, driver->least));

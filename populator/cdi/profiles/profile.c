@@ -7,6 +7,7 @@
 #include "base/num.h"
 #include "runtime/condition.h"
 #include "runtime/ignored.h"
+#include "runtime/storage/drivers.h"
 #include "runtime/storage/storage_class.h"
 
 #define NOTE_DEFAULT_SNAPSHOT_CLASS "snapshot.storage.kubernetes.io/is-default-class"
@@ -21,13 +22,13 @@ static const char *access_mode(char letter)
 json_t *dc_profile_sets(const json_t *class, const json_t *profile)
 {
     json_t *given = dc_json_at(profile, "spec.claimPropertySets");
-    const struct dc_driver_traits *driver;
+    const struct dc_profile_defaults *driver;
     json_t *sets;
 
     if (json_array_size(given) > 0)
         return json_incref(given);
     sets = json_array();
-    (void)dc_driver_find(class, &driver);
+    (void)dc_find_profile_defaults(class, &driver);
     for (const char *m = driver ? driver->modes : ""; m[0]; m += 2)
         if (json_array_append_new(sets, json_pack("{s[s] ss}", "accessModes", access_mode(m[0]),
                                                   "volumeMode",
@@ -65,10 +66,10 @@ const json_t *dc_profile_choose(const json_t *sets, const char *volume_mode,
 uint64_t dc_profile_least_bytes(const json_t *class, const json_t *profile)
 {
     const char *note = dc_json_annotation(profile, DC_CDI_NOTE_LEAST);
-    const struct dc_driver_traits *driver;
+    const struct dc_profile_defaults *driver;
     uint64_t bytes = 0;
 
-    (void)dc_driver_find(class, &driver);
+    (void)dc_find_profile_defaults(class, &driver);
     if (!note && driver)
         note = driver->least;
     return note && dc_parse_quantity(note, &bytes) ? bytes : 0;
@@ -80,9 +81,9 @@ const char *dc_profile_strategy(const json_t *class, const json_t *profile)
 {
     const char *given = dc_json_str(profile, "spec.cloneStrategy");
     const char *note = dc_json_annotation(class, DC_NOTE_CLONE_STRATEGY);
-    const struct dc_driver_traits *driver;
+    const struct dc_profile_defaults *driver;
 
-    (void)dc_driver_find(class, &driver);
+    (void)dc_find_profile_defaults(class, &driver);
     return given ? given : note ? note : driver ? driver->clone : NULL;
 }
 
@@ -129,8 +130,8 @@ static json_t *make_condition(const json_t *class, const json_t *profile, const 
                                           "the driver is not known with these parameters: set "
                                           "spec.claimPropertySets"},
     };
-    const struct dc_driver_traits *ignored;
-    enum dc_driver_match match = dc_driver_find(class, &ignored);
+    const struct dc_profile_defaults *ignored;
+    enum dc_driver_match match = dc_find_profile_defaults(class, &ignored);
 
     return dc_condition_make("Recognized", match == DC_DRIVER_KNOWN, matches[match].reason,
                              matches[match].message, dc_json_at(profile, "status.conditions"),
@@ -153,9 +154,9 @@ static const char *choose_strategy(const json_t *class, const json_t *profile, b
 static const char *choose_format(const json_t *class, const json_t *profile, bool snapshots)
 {
     const char *given = dc_json_str(profile, "spec.dataImportCronSourceFormat");
-    const struct dc_driver_traits *driver;
+    const struct dc_profile_defaults *driver;
 
-    (void)dc_driver_find(class, &driver);
+    (void)dc_find_profile_defaults(class, &driver);
     if (given)
         return given;
     return driver && driver->snapshots && snapshots ? "snapshot" : "pvc";

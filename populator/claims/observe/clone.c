@@ -23,8 +23,8 @@
 #include "observe/grants.h"
 #include "observe/proxy_claim.h"
 #include "observe/snapshot.h"
-#include "plan/known_drivers.h"
 #include "runtime/storage/claim_data.h"
+#include "runtime/storage/drivers.h"
 
 enum dc_strategy dc_strategy_of(const char *name)
 {
@@ -455,7 +455,8 @@ static void observe_reading(struct dc_view *view, struct dc_entry *e, struct dc_
 
     if (strcmp(e->fill.reason, dc_err_reason(DC_NOT_REPLAYED)) == 0)
         e->skips_journal = true;
-    o->skips_journal = !o->block && (e->skips_journal || dc_driver_skips_journal(o->driver));
+    o->skips_journal =
+        !o->block && (e->skips_journal || dc_driver_traits(o->driver)->skips_journal);
     t->stranded = scratch && dc_volume_stranded(view, scratch);
     t->other |= t->stranded;
     if (t->ready && !s->hidden)

@@ -14,7 +14,7 @@
 #include "agents/scratch_class.h"
 #include "base/crypto/hash.h"
 #include "base/num.h"
-#include "plan/known_drivers.h"
+#include "runtime/storage/drivers.h"
 
 /* --- What is waited for --- */
 
@@ -64,7 +64,7 @@ static void observe_wait(struct dc_view *view, struct dc_entry *e, struct dc_obs
     if (s->hidden && o->hidden.phase == DC_HIDDEN_CLAIM_BOUND) {
         wait_for_claim(view, e, s->hidden, "VolumeResizeFailed", o);
     } else if (s->hidden && !s->volume) {
-        w->slow = dc_driver_restores_slowly(o->class.provisioner);
+        w->slow = dc_driver_traits(o->class.provisioner)->restores_slowly;
         wait_for_claim(view, e, s->hidden, "ProvisioningFailed", o);
     } else if (!s->hidden && h->exists && !h->ready) {
         w->slow = h->working;
@@ -72,7 +72,7 @@ static void observe_wait(struct dc_view *view, struct dc_entry *e, struct dc_obs
         w->problem = h->error;
         time_wait(&e->fallback, s->snapshot, "snapshot", o);
     } else if (!s->hidden && is_temporary_awaited(&o->copy_source)) {
-        w->slow = dc_driver_restores_slowly(o->origin.driver);
+        w->slow = dc_driver_traits(o->origin.driver)->restores_slowly;
         wait_for_claim(view, e, s->copy_source, "ProvisioningFailed", o);
     }
 }
@@ -117,7 +117,7 @@ void dc_observe_fallback(struct dc_view *view, struct dc_entry *e, const json_t 
     o->same_class = dc_json_text_is(source_claim, "spec.storageClassName",
                                     dc_text(s->observed.claim.class_name));
     o->refused = e->fallback.refused;
-    if (o->refused == DC_REFUSED_NOTHING && dc_driver_restores_exactly(o->driver))
+    if (o->refused == DC_REFUSED_NOTHING && dc_driver_traits(o->driver)->restores_same_size)
         o->refused = DC_REFUSED_SIZE;
     if (o->refused == DC_REFUSED_SIZE && o->bytes == 0)
         o->refused = DC_REFUSED_NOTHING;

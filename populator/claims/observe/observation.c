@@ -8,7 +8,6 @@
 #include "agents/class_traits.h"
 #include "agents/pods.h"
 #include "base/num.h"
-#include "plan/known_drivers.h"
 
 /* --- Who fills --- */
 

@@ -2,7 +2,7 @@
 /*
  * observe/observation.h - a claim as the plan sees it, the objects behind that, and what observing remembers across claims.
  *
- * Agents fill the volumes of drivers that are listed, and of those that are known to allow it (plan/known_drivers.h)
+ * Agents fill the volumes of drivers that are listed, and of those that are known to allow it (runtime/storage/drivers.h)
  * where there is an agent. A class whose known driver has refused an agent is left to worker
  * pods for a while.
  */

@@ -26,6 +26,7 @@
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/private_storage.h"
+#include "runtime/storage/traits.h"
 
 static const char *get_annotation(const json_t *object, const char *key)
 {
@@ -617,7 +618,7 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     o->attachment.later = o->attachment.needed && !dc_writer_is_pod(o->hidden.route.writer) &&
                           !o->hidden.sends && dc_upload_is(ret);
     o->attachment.awaits_copy =
-        o->attachment.needed && dc_restores_in_background(ret->volume, ret->class);
+        o->attachment.needed && !dc_volume_traits(ret->volume, ret->class).restores_at_once;
     dc_observe_cache(view, e, ret);
     dc_observe_clone(view, e, ret);
     observe_returned(view, e, ret);

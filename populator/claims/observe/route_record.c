@@ -6,7 +6,7 @@
 
 #include "agents/new_volume.h"
 #include "base/num.h"
-#include "plan/known_drivers.h"
+#include "runtime/storage/drivers.h"
 #include "runtime/storage/private_storage.h"
 
 static const char *const supplies[] = {[DC_SUPPLY_PROVISIONED] = "provisioned",
@@ -63,7 +63,7 @@ enum dc_storage dc_storage_of_class(const json_t *class, bool is_block)
     if (dc_class_shares_storage(class, ignored, sizeof ignored))
         return DC_STORAGE_SHARED;
     if (!dc_class_is_static(class) &&
-        dc_class_is_private(class, is_block || dc_driver_isolates_volumes(driver)))
+        dc_class_is_private(class, is_block || dc_driver_traits(driver)->isolates_volumes))
         return DC_STORAGE_PRIVATE;
     return DC_STORAGE_UNKNOWN;
 }
@@ -98,7 +98,7 @@ static enum dc_storage derive_storage(const struct dc_observation *s, const json
     const char *driver = dc_json_text_or_empty(s->volume, "spec.csi.driver");
 
     if (s->volume && !dc_json_label(s->volume, DC_LABEL_FILLABLE) &&
-        dc_volume_is_private(s->volume, class, dc_driver_isolates_volumes(driver)))
+        dc_volume_is_private(s->volume, class, dc_driver_traits(driver)->isolates_volumes))
         return DC_STORAGE_PRIVATE;
     /* Only the StorageClass could tell whether the volume is its namespace's directory. */
     return !class && dc_json_annotation(s->hidden, DC_NOTE_MADE_IN) ? DC_STORAGE_SHARED

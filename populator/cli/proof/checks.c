@@ -8,9 +8,9 @@
 #include "base/volume/pattern.h"
 #include "cli/proof/proof.h"
 #include "kube/object.h"
-#include "plan/known_drivers.h"
 #include "runtime/storage/bundle.h"
 #include "runtime/storage/private_storage.h"
+#include "runtime/storage/traits.h"
 
 #define SNAPSHOTS 4
 
@@ -103,10 +103,7 @@ static int require_block(const struct proof *p, struct dc_err *err)
 
 static int check_zeros(struct proof *p, struct dc_err *err)
 {
-    const bool is_assumed =
-        dc_declared_or(p->class, DC_NOTE_ZEROED,
-                       dc_driver_is_rbd(get_driver(p)) &&
-                           !dc_parameter_is_on(dc_class_parameter(p->class, "encrypted")));
+    const bool is_assumed = dc_class_traits(p->class).new_space == DC_SPACE_ZEROS;
 
     if (try_plain(p, "old", true, "write-disk", err) != 0) {
         p->lacks_block = err->kind == DC_UNSUPPORTED;
@@ -450,8 +447,7 @@ static int check_exact_restore(struct proof *p, struct dc_err *err)
         return -1;
     if (compare_metadata(p, err) == 0)
         return 0;
-    if (dc_declared_or(p->class, DC_NOTE_EXACT_RESTORES,
-                       !dc_driver_loses_metadata(get_driver(p)))) {
+    if (!dc_class_traits(p->class).restores_lose_metadata) {
         proof_advise(p, DC_NOTE_EXACT_RESTORES, "false",
                      "backups and clones then read a read-only view");
         return -1;

@@ -11,7 +11,6 @@
 #include "agents/nodes.h"
 #include "base/num.h"
 #include "exports/layout.h"
-#include "plan/known_drivers.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/storage_class.h"

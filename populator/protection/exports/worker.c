@@ -18,10 +18,10 @@
 #include "base/num.h"
 #include "exports/layout.h"
 #include "exports/volume.h"
-#include "plan/known_drivers.h"
 #include "plan/plan.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
+#include "runtime/storage/drivers.h"
 #include "runtime/storage/new_claim.h"
 
 /* How often it is checked whether the clone of a device takes too long. */
@@ -116,7 +116,8 @@ void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume)
 static bool needs_writable(const struct dc_ex_volume *volume)
 {
     return (volume->snapshot[0] && !dc_is_read_only(volume->volume)) ||
-           dc_driver_skips_journal(dc_json_text_or_empty(volume->volume, "spec.csi.driver")) ||
+           dc_driver_traits(dc_json_text_or_empty(volume->volume, "spec.csi.driver"))
+               ->skips_journal ||
            strcmp(volume->observed.failure, dc_err_reason(DC_NOT_REPLAYED)) == 0;
 }
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/plan/test_plan_validate.c - what is refused, waited for and done before there is a hidden claim. */
-#include "plan/known_drivers.h"
 #include "plan_fixture.h"
 
 /* The probe has chosen a backup that just fits. */
@@ -225,54 +224,6 @@ static void test_size_reported(void **state)
     assert_non_null(strstr(a.report.message, "at least 78Mi"));
 }
 
-/* Rook puts a namespace before the names of Ceph. */
-static void test_known_drivers(void **state)
-{
-    static const char *const yes[] = {"rbd.csi.ceph.com", "rook-ceph.rbd.csi.ceph.com",
-                                      "openshift-storage.cephfs.csi.ceph.com",
-                                      "ebs.csi.aws.com", "topolvm.io"};
-    static const char *const no[] = {"",
-                                     "csi.ceph.com",
-                                     ".rbd.csi.ceph.com",
-                                     "xrbd.csi.ceph.com",
-                                     "rook.ebs.csi.aws.com",
-                                     "nfs.csi.k8s.io",
-                                     "rook-ceph.nbd.csi.ceph.com",
-                                     "smb.csi.k8s.io",
-                                     "driver.longhorn.io"};
-
-    (void)state;
-    for (size_t i = 0; i < DC_LEN(yes); i++)
-        if (!dc_driver_is_known(yes[i]))
-            fail_msg("%s is not known", yes[i]);
-    assert_true(dc_driver_isolates_volumes(yes[0]));
-    assert_true(dc_driver_isolates_volumes("driver.longhorn.io"));
-    assert_true(dc_driver_isolates_volumes("csi.decant.dev"));
-    assert_false(dc_driver_isolates_volumes("nfs.csi.k8s.io"));
-    for (size_t i = 0; i < DC_LEN(no); i++)
-        if (dc_driver_is_known(no[i]))
-            fail_msg("'%s' is known", no[i]);
-    /* Of a driver that nobody has read, the worse is assumed. */
-    assert_true(dc_driver_stages_devices("csi.unknown.example"));
-    assert_true(dc_driver_stages_devices("rbd.csi.ceph.com"));
-    assert_false(dc_driver_stages_devices("ebs.csi.aws.com"));
-    assert_true(dc_driver_restores_exactly("csi.vsphere.vmware.com"));
-    assert_false(dc_driver_restores_exactly("ebs.csi.aws.com"));
-    assert_false(dc_driver_restores_exactly("csi.unknown.example"));
-    assert_true(dc_driver_restores_slowly("rook-ceph.cephfs.csi.ceph.com"));
-    assert_false(dc_driver_restores_slowly("topolvm.io"));
-    assert_false(dc_driver_restores_slowly("csi.unknown.example"));
-    assert_true(dc_driver_is_rbd("rook-ceph.rbd.csi.ceph.com"));
-    assert_false(dc_driver_is_rbd("cephfs.csi.ceph.com"));
-    assert_false(dc_driver_is_rbd("csi.unknown.example"));
-    assert_true(dc_driver_loses_metadata("cephfs.csi.ceph.com"));
-    assert_false(dc_driver_loses_metadata("rbd.csi.ceph.com"));
-    assert_false(dc_driver_loses_metadata("csi.unknown.example"));
-    assert_true(dc_driver_was_run("rbd.csi.ceph.com"));
-    assert_false(dc_driver_was_run("ebs.csi.aws.com"));
-    assert_false(dc_driver_was_run("csi.unknown.example"));
-}
-
 static void test_backoff(void **state)
 {
     (void)state;
@@ -287,8 +238,9 @@ static void test_backoff(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_table),         cmocka_unit_test(test_node),
-        cmocka_unit_test(test_size_reported), cmocka_unit_test(test_known_drivers),
+        cmocka_unit_test(test_table),
+        cmocka_unit_test(test_node),
+        cmocka_unit_test(test_size_reported),
         cmocka_unit_test(test_backoff),
     };
 

@@ -11,62 +11,104 @@
 
 #include "base/num.h"
 #include "profiles/profiles.h"
+#include "runtime/storage/drivers.h"
 
 static void rows_of_classes(void **state)
 {
     static const struct {
         const char *provisioner, *parameters;
         enum dc_driver_match match;
-        const char *key, *modes;
+        const char *modes;
     } rows[] = {
-        {"csi.decant.dev", "", DC_DRIVER_KNOWN, "csi.decant.dev", "OfOb"},
-        {"rbd.csi.ceph.com", "\"fstype\":\"nfs\"", DC_DRIVER_KNOWN, "rbd.csi.ceph.com",
-         "XbObOf"},
-        {"rbd.csi.ceph.com.example.org", "", DC_DRIVER_UNKNOWN, NULL, NULL},
-        {"", "", DC_DRIVER_UNKNOWN, NULL, NULL},
+        {"csi.decant.dev", "", DC_DRIVER_KNOWN, "OfOb"},
+        {"rbd.csi.ceph.com", "\"fstype\":\"nfs\"", DC_DRIVER_KNOWN, "XbObOf"},
+        {"rbd.csi.ceph.com.example.org", "", DC_DRIVER_UNKNOWN, NULL},
+        {"", "", DC_DRIVER_UNKNOWN, NULL},
         /* The first rule that fits. */
-        {"driver.longhorn.io", "", DC_DRIVER_KNOWN, "driver.longhorn.io", "Ob"},
+        {"driver.longhorn.io", "", DC_DRIVER_KNOWN, "Ob"},
         {"driver.longhorn.io", "\"migratable\":\"true\",\"fsType\":\"ext4\"", DC_DRIVER_KNOWN,
-         "driver.longhorn.io/migratable", "XbOb"},
+         "XbOb"},
         {"driver.longhorn.io", "\"migratable\":\"false\",\"fsType\":\"ext4\"", DC_DRIVER_KNOWN,
-         "driver.longhorn.io/fs", "Of"},
+         "Of"},
         /* Two conditions. */
         {"kubernetes.io/portworx-volume", "\"sharedv4_mount_options\":\"vers=3.0,nolock\"",
-         DC_DRIVER_KNOWN, "kubernetes.io/portworx-volume/nfs", "XfOf"},
+         DC_DRIVER_KNOWN, "XfOf"},
         {"kubernetes.io/portworx-volume", "\"sharedv4_mount_options\":\"nolock\"",
-         DC_DRIVER_KNOWN, "kubernetes.io/portworx-volume", "XbXfObOf"},
+         DC_DRIVER_KNOWN, "XbXfObOf"},
         {"vpc.file.csi.ibm.io", "\"profile\":\"dp2\",\"vmState\":\"true\"", DC_DRIVER_KNOWN,
-         "vpc.file.csi.ibm.io/dp2-rwo", "Of"},
-        {"csi.san.synology.com", "", DC_DRIVER_KNOWN, "csi.san.synology.com/iscsi", "XbObOf"},
-        {"csi.san.synology.com", "\"protocol\":\"ftp\"", DC_DRIVER_PARAMETERS_UNKNOWN, NULL,
-         NULL},
+         "Of"},
+        {"csi.san.synology.com", "", DC_DRIVER_KNOWN, "XbObOf"},
+        {"csi.san.synology.com", "\"protocol\":\"ftp\"", DC_DRIVER_PARAMETERS_UNKNOWN, NULL},
         {"csi.trident.netapp.io", "\"backendType\":\"ontap-nas-economy\"", DC_DRIVER_KNOWN,
-         "csi.trident.netapp.io/ontap-nas", "XfOf"},
-        {"csi.trident.netapp.io", "", DC_DRIVER_PARAMETERS_UNKNOWN, NULL, NULL},
+         "XfOf"},
+        {"csi.trident.netapp.io", "", DC_DRIVER_PARAMETERS_UNKNOWN, NULL},
     };
 
     (void)state;
     for (size_t i = 0; i < DC_LEN(rows); i++) {
-        const struct dc_driver_traits *driver;
+        const struct dc_profile_defaults *driver;
         char text[256];
 
         (void)snprintf(text, sizeof text, "{%s}", rows[i].parameters);
         dc_autojson json_t *parameters = json_loads(text, 0, NULL);
         dc_autojson json_t *class =
             json_pack("{ss sO}", "provisioner", rows[i].provisioner, "parameters", parameters);
-        if (dc_driver_find(class, &driver) != rows[i].match)
+        if (dc_find_profile_defaults(class, &driver) != rows[i].match)
             fail_msg("%s {%s}", rows[i].provisioner, rows[i].parameters);
-        assert_int_equal(driver != NULL, rows[i].key != NULL);
-        if (driver) {
-            assert_string_equal(driver->key, rows[i].key);
+        assert_int_equal(driver != NULL, rows[i].modes != NULL);
+        if (driver)
             assert_string_equal(driver->modes, rows[i].modes);
-        }
     }
+}
+
+/* Rook puts a namespace before the names of Ceph. */
+static void test_known_drivers(void **state)
+{
+    static const char *const yes[] = {"rbd.csi.ceph.com", "rook-ceph.rbd.csi.ceph.com",
+                                      "openshift-storage.cephfs.csi.ceph.com",
+                                      "ebs.csi.aws.com", "topolvm.io"};
+    static const char *const no[] = {"",
+                                     "csi.ceph.com",
+                                     ".rbd.csi.ceph.com",
+                                     "xrbd.csi.ceph.com",
+                                     "rook.ebs.csi.aws.com",
+                                     "nfs.csi.k8s.io",
+                                     "rook-ceph.nbd.csi.ceph.com",
+                                     "smb.csi.k8s.io",
+                                     "driver.longhorn.io"};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(yes); i++)
+        if (!dc_driver_traits(yes[i])->serves_agents)
+            fail_msg("%s is not known", yes[i]);
+    assert_true(dc_driver_traits(yes[0])->isolates_volumes);
+    assert_true(dc_driver_traits("driver.longhorn.io")->isolates_volumes);
+    assert_true(dc_driver_traits("csi.decant.dev")->isolates_volumes);
+    assert_false(dc_driver_traits("nfs.csi.k8s.io")->isolates_volumes);
+    for (size_t i = 0; i < DC_LEN(no); i++)
+        if (dc_driver_traits(no[i])->serves_agents)
+            fail_msg("'%s' is known", no[i]);
+    assert_true(dc_driver_traits("csi.vsphere.vmware.com")->restores_same_size);
+    assert_false(dc_driver_traits("ebs.csi.aws.com")->restores_same_size);
+    assert_false(dc_driver_traits("csi.unknown.example")->restores_same_size);
+    assert_true(dc_driver_traits("rook-ceph.cephfs.csi.ceph.com")->restores_slowly);
+    assert_false(dc_driver_traits("topolvm.io")->restores_slowly);
+    assert_false(dc_driver_traits("csi.unknown.example")->restores_slowly);
+    assert_true(dc_driver_traits("rook-ceph.rbd.csi.ceph.com")->prefers_volume_clones);
+    assert_false(dc_driver_traits("cephfs.csi.ceph.com")->prefers_volume_clones);
+    assert_false(dc_driver_traits("csi.unknown.example")->prefers_volume_clones);
+    assert_true(dc_driver_traits("cephfs.csi.ceph.com")->restores_lose_metadata);
+    assert_false(dc_driver_traits("rbd.csi.ceph.com")->restores_lose_metadata);
+    assert_false(dc_driver_traits("csi.unknown.example")->restores_lose_metadata);
+    assert_true(dc_driver_traits("rbd.csi.ceph.com")->was_run);
+    assert_false(dc_driver_traits("ebs.csi.aws.com")->was_run);
+    assert_false(dc_driver_traits("csi.unknown.example")->was_run);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(rows_of_classes)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_known_drivers),
+                                       cmocka_unit_test(rows_of_classes)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

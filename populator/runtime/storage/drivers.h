@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * runtime/storage/drivers.h - what is known about the storage of each driver.
+ *
+ * Zero is the safe value of every trait, and is what an unknown driver gets. To include what an
+ * administrator has declared on a StorageClass, use traits.h.
+ */
+#pragma once
+#include <stdbool.h>
+
+#include "base/text/json.h"
+
+enum dc_volume_lifetime {
+    /* A volume is lost with its nodes only if its PV selects them by name. */
+    DC_LIFETIME_BY_AFFINITY,
+    DC_OUTLIVES_NODES,
+    DC_LOST_WITH_NODE,
+};
+
+/* What a new Block volume contains. */
+enum dc_new_space {
+    DC_SPACE_UNKNOWN,
+    /* Nobody's data, though not necessarily zeros. */
+    DC_SPACE_ERASED,
+    DC_SPACE_ZEROS,
+};
+
+/* ReadWriteOncePod counts as ReadWriteOnce. */
+enum dc_access_mode { DC_RWO = 1, DC_ROX = 2, DC_RWX = 4 };
+
+/* The defaults of a StorageProfile. */
+struct dc_profile_defaults {
+    /*
+     * Pairs of letters, the preferred pair first: X, O or R for ReadWriteMany, ReadWriteOnce or
+     * ReadOnlyMany, and b or f for Block or Filesystem. NULL if there are no defaults.
+     */
+    const char *modes;
+    const char *clone; /* The cloneStrategy, or NULL. */
+    bool snapshots;    /* Golden images are better kept as snapshots. */
+    const char *least; /* The size of the smallest volume, or NULL. */
+};
+
+struct dc_storage_traits {
+    const char *driver;
+    /* The driver may also be installed as "NAMESPACE.driver". */
+    bool is_prefixed;
+    /* Where the traits were looked up, or NULL if only the profile is known. */
+    const char *source;
+
+    /* The node plugin serves an agent as it serves kubelet. */
+    bool serves_agents;
+    /* Agents have populated its volumes in a test. */
+    bool was_run;
+    /* Each volume gets its own disk, subvolume or directory, in any StorageClass. */
+    bool isolates_volumes;
+    enum dc_volume_lifetime lifetime;
+    enum dc_new_space new_space;
+    /* The access modes that can work, for each volume mode. 0 if they are not known. */
+    unsigned block_modes, filesystem_modes;
+    /* The parameter "encrypted" puts LUKS on the device. */
+    bool encrypts_with_luks;
+    /* A read-only volume is mounted without replaying its journal. */
+    bool skips_journal;
+
+    /* A snapshot can be restored where its volume cannot be reached. */
+    bool snapshots_cross_zones;
+    /* Deleting a volume leaves its snapshots usable. */
+    bool snapshots_outlive_volume;
+    /* How many snapshots one volume can have. 0 if no limit is known. */
+    unsigned max_snapshots;
+    /* A PVC is better cloned directly than through a snapshot. */
+    bool prefers_volume_clones;
+
+    /* The source of a restored or cloned volume may be deleted once that is provisioned. */
+    bool restores_at_once;
+    /* CreateVolume returns errors for as long as a restore takes. */
+    bool restores_slowly;
+    /* A snapshot is restored only into a volume of the same size. */
+    bool restores_same_size;
+    /* A restore drops ACLs, extended attributes and hard links. */
+    bool restores_lose_metadata;
+
+    struct dc_profile_defaults profile;
+};
+
+/* Never NULL. */
+const struct dc_storage_traits *dc_driver_traits(const char *driver);
+
+/* --- driver_variants.c --- */
+
+enum dc_driver_match { DC_DRIVER_KNOWN, DC_DRIVER_UNKNOWN, DC_DRIVER_PARAMETERS_UNKNOWN };
+
+/* *ret is NULL unless the result is DC_DRIVER_KNOWN. */
+enum dc_driver_match dc_find_profile_defaults(const json_t *class,
+                                              const struct dc_profile_defaults **ret);

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/storage/traits.c - applies a StorageClass's annotations to the traits of its driver. */
+#include "runtime/storage/traits.h"
+
+#include <limits.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/num.h"
+#include "kube/object.h"
+
+static unsigned find_access_mode(const char *word, size_t length)
+{
+    static const struct {
+        const char *name;
+        enum dc_access_mode mode;
+    } modes[] = {{"ReadWriteOnce", DC_RWO},    {"RWO", DC_RWO},
+                 {"ReadWriteOncePod", DC_RWO}, {"RWOP", DC_RWO},
+                 {"ReadOnlyMany", DC_ROX},     {"ROX", DC_ROX},
+                 {"ReadWriteMany", DC_RWX},    {"RWX", DC_RWX}};
+
+    for (size_t i = 0; i < DC_LEN(modes); i++)
+        if (strlen(modes[i].name) == length && strncasecmp(word, modes[i].name, length) == 0)
+            return modes[i].mode;
+    return 0;
+}
+
+unsigned dc_parse_access_modes(const char *list)
+{
+    static const char separators[] = ", \t\r\n[]\"";
+    const char *word = list ? list + strspn(list, separators) : "";
+    unsigned modes = 0;
+
+    while (word[0]) {
+        const size_t length = strcspn(word, separators);
+        const unsigned mode = find_access_mode(word, length);
+
+        if (mode == 0)
+            return 0;
+        modes |= mode;
+        word += length + strspn(word + length, separators);
+    }
+    return modes;
+}
+
+static void override_volumes(const json_t *class, struct dc_storage_traits *t)
+{
+    const unsigned modes =
+        dc_parse_access_modes(dc_json_annotation(class, DC_NOTE_ACCESS_MODES));
+
+    if (dc_is_declared(class, DC_NOTE_OUTLIVES_NODES, "true"))
+        t->lifetime = DC_OUTLIVES_NODES;
+    if (dc_is_declared(class, DC_NOTE_OUTLIVES_NODES, "false"))
+        t->lifetime = DC_LOST_WITH_NODE;
+    if (dc_is_declared(class, DC_NOTE_ZEROED, "true"))
+        t->new_space = DC_SPACE_ZEROS;
+    if (dc_is_declared(class, DC_NOTE_ZEROED, "false") && t->new_space == DC_SPACE_ZEROS)
+        t->new_space = DC_SPACE_UNKNOWN;
+    if (modes != 0)
+        t->block_modes = t->filesystem_modes = modes;
+}
+
+static void override_snapshots(const json_t *class, struct dc_storage_traits *t)
+{
+    const char *limit = dc_json_annotation(class, DC_NOTE_MAX_SNAPSHOTS);
+    uint64_t count;
+
+    if (limit && dc_parse_u64(limit, &count) && count <= UINT_MAX)
+        t->max_snapshots = (unsigned)count;
+    t->snapshots_cross_zones =
+        dc_declared_or(class, DC_NOTE_SNAPSHOTS_CROSS_ZONES, t->snapshots_cross_zones);
+    t->snapshots_outlive_volume =
+        dc_declared_or(class, DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME, t->snapshots_outlive_volume);
+    t->restores_at_once =
+        !dc_declared_or(class, DC_NOTE_BACKGROUND_RESTORES, !t->restores_at_once);
+    t->restores_lose_metadata =
+        !dc_declared_or(class, DC_NOTE_EXACT_RESTORES, !t->restores_lose_metadata);
+}
+
+static struct dc_storage_traits resolve_traits(const char *driver, const char *encrypted,
+                                               const json_t *class)
+{
+    struct dc_storage_traits traits = *dc_driver_traits(driver);
+
+    /* Zeros on the device decrypt to noise. */
+    if (traits.encrypts_with_luks && dc_parameter_is_on(encrypted))
+        traits.new_space = DC_SPACE_ERASED;
+    override_volumes(class, &traits);
+    override_snapshots(class, &traits);
+    return traits;
+}
+
+struct dc_storage_traits dc_class_traits(const json_t *class)
+{
+    return resolve_traits(dc_json_text_or_empty(class, "provisioner"),
+                          dc_class_parameter(class, "encrypted"), class);
+}
+
+struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *class)
+{
+    const char *driver = dc_json_str(volume, "spec.csi.driver");
+
+    return resolve_traits(driver ? driver : dc_json_text_or_empty(class, "provisioner"),
+                          dc_json_str(volume, "spec.csi.volumeAttributes.encrypted"), class);
+}

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * runtime/storage/traits.h - how the storage of a StorageClass behaves: as an administrator has
+ * declared it in annotations, or else as drivers.h knows it. The class may be NULL.
+ */
+#pragma once
+#include "runtime/storage/drivers.h"
+#include "runtime/storage/storage_class.h"
+
+/* storage_class.h has the annotations for zeros and restores. */
+#define DC_NOTE_OUTLIVES_NODES           DC_PREFIX "outlives-nodes"
+#define DC_NOTE_SNAPSHOTS_CROSS_ZONES    DC_PREFIX "snapshots-cross-zones"
+#define DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME DC_PREFIX "snapshots-outlive-volume"
+#define DC_NOTE_MAX_SNAPSHOTS            DC_PREFIX "max-snapshots"
+#define DC_NOTE_ACCESS_MODES             DC_PREFIX "access-modes"
+
+struct dc_storage_traits dc_class_traits(const json_t *class);
+
+/* The PV's own driver and attributes count, because its class can be replaced. */
+struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *class);
+
+/* Parses a list such as "ReadWriteOnce, ROX". Returns 0 if it is NULL or invalid. */
+unsigned dc_parse_access_modes(const char *list);
