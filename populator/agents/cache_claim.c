@@ -12,6 +12,7 @@
 #include "agents/pods.h"
 #include "agents/source.h"
 #include "agents/token_services.h"
+#include "agents/zones.h"
 #include "base/crypto/digest.h"
 #include "base/num.h"
 #include "plan/plan.h"

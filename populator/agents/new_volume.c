@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "agents/nodes.h"
+#include "agents/zones.h"
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
@@ -216,12 +217,12 @@ const char *dc_marked_volume_find(struct dc_view *view, const char *class, const
 
     json_array_foreach (dc_find_earlier_volumes(view, dc_uid(claim)), i, volume)
         if (dc_static_volume_is_reusable(volume) && can_hold(volume, claim) &&
-            !dc_volume_stranded(view, volume))
+            !dc_volume_has_no_node(view, volume))
             return dc_name(volume);
     json_array_foreach (volumes, i, volume)
         if (is_marked(volume) && can_hold(volume, claim) &&
             (!best || dc_json_quantity(volume, size) < dc_json_quantity(best, size)) &&
-            !dc_volume_stranded(view, volume))
+            !dc_volume_has_no_node(view, volume))
             best = volume;
     return dc_name(best);
 }

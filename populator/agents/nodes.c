@@ -409,17 +409,3 @@ bool dc_node_has_slot(struct dc_view *view, const char *driver, const char *node
     return has_slot(view, driver_on(dc_view_get(view, DC_KUBE_CSINODE, NULL, node), driver),
                     driver, node);
 }
-
-bool dc_volume_stranded(struct dc_view *view, const json_t *volume)
-{
-    const json_t *node;
-    size_t i;
-
-    if (!dc_json_at(volume, "spec.nodeAffinity.required.nodeSelectorTerms"))
-        return false;
-    const json_t *nodes = dc_view_all(view, DC_KUBE_NODE);
-    json_array_foreach (nodes, i, node)
-        if (!dc_node_gone(node) && dc_volume_fits_node(volume, node))
-            return false;
-    return true;
-}

@@ -67,8 +67,6 @@ const char *dc_choose_node(struct dc_view *view, const struct dc_node_needs *nee
 
 /* Whether the driver takes one volume more there. */
 bool dc_node_has_slot(struct dc_view *view, const char *driver, const char *node);
-/* Whether of all nodes that the volume can be reached from none is left. */
-bool dc_volume_stranded(struct dc_view *view, const json_t *volume);
 
 /*
  * Whether a node with these metadata.labels is one that a PersistentVolume can be reached from.

@@ -8,7 +8,8 @@
 #include "base/num.h"
 #include "runtime/schedule/schedule.h"
 
-#define PREFIX "guard-"
+#define PREFIX      "guard-"
+#define ZONE_PREFIX PREFIX "zone-"
 /* Also how long a new controller has to learn of the fills that run. */
 #define LOOK_MS 10000u
 /* Guards that are created or deleted at once, so that the requests of claims keep their turn. */
@@ -66,6 +67,26 @@ static json_t *make_guard(const json_t *template, const json_t *home, const json
                      "spec", make_spec(dc_json_at(template, "template.spec"), dc_name(node)));
 }
 
+/* It is scheduled like a worker pod of the volume. */
+static json_t *make_zone_guard(const json_t *template, const json_t *home, const json_t *volume)
+{
+    dc_autojson json_t *pod = make_guard(template, home, volume);
+    json_t *spec = json_object_get(pod, "spec");
+
+    (void)json_object_del(spec, "nodeName");
+    (void)json_object_del(spec, "tolerations");
+    if (!dc_json_put(json_object_get(pod, "metadata"), "name",
+                     json_sprintf(ZONE_PREFIX "%s", dc_uid(volume))) ||
+        json_object_update_new(
+            spec, json_pack("{sO* sO* s{s{sO}}}", "tolerations",
+                            dc_json_at(template, "template.spec.tolerations"), "nodeSelector",
+                            dc_json_at(template, "template.spec.nodeSelector"), "affinity",
+                            "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution",
+                            dc_json_at(volume, "spec.nodeAffinity.required"))) != 0)
+        return NULL;
+    return dc_steal(pod);
+}
+
 /* --- Which nodes need one --- */
 
 /* Not an upload that nobody has begun: that could keep its node for good. */
@@ -75,42 +96,85 @@ static bool is_writing(const struct dc_entry *e)
            !(e->fill.upload_ready && e->fill.upload_empty);
 }
 
-/* Adds the nodes of long fills as keys. False: no fill runs at all. */
-static bool find_busy_nodes(const struct dc_claims *c, struct dc_view *view, json_t *nodes)
+static bool may_need_guard(const struct dc_entry *e)
 {
-    static const char *const notes[] = {DC_NOTE_NODE, DC_NOTE_FROM};
+    return is_writing(e) || e->holds_node_ms > 0 || e->awaits_zone;
+}
+
+/* Karpenter removes an empty node after 15 seconds, so its nodes cannot wait for guard_s. */
+static void add_busy_node(const struct dc_claims *c, struct dc_view *view, const char *name,
+                          int64_t age_s, json_t *places)
+{
+    const json_t *node = dc_view_get(view, DC_KUBE_NODE, NULL, name);
+
+    if (node && (age_s >= (int64_t)c->settings->guard_s ||
+                 dc_json_label(node, "karpenter.sh/nodepool")))
+        (void)json_object_set_new(places, name, json_null());
+}
+
+static void add_places(const struct dc_claims *c, struct dc_view *view,
+                       const struct dc_entry *e, json_t *places)
+{
+    const json_t *hidden = dc_view_by_uid(view, DC_KUBE_PVC, e->fill_id);
+    const json_t *volume =
+        dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(hidden, "spec.volumeName"));
+    /* By the age of the temporary PVC, so that a new controller keeps the guards. */
+    const int64_t age_s =
+        view->wall_ms / 1000 - dc_time_s(hidden, "metadata.creationTimestamp");
+
+    if (is_writing(e) && !e->worker.exists) {
+        add_busy_node(c, view, dc_json_annotation(hidden, DC_NOTE_NODE), age_s, places);
+        add_busy_node(c, view, dc_json_annotation(hidden, DC_NOTE_FROM), age_s, places);
+    }
+    if (e->holds_node_ms > 0)
+        add_busy_node(c, view,
+                      dc_json_annotation(dc_view_by_uid(view, DC_KUBE_PVC, e->uid),
+                                         DC_NOTE_SELECTED_NODE),
+                      (int64_t)(view->now_ms - e->holds_node_ms) / 1000, places);
+    if (e->awaits_zone && volume)
+        (void)json_object_set_new(places, dc_uid(volume), json_string(dc_name(volume)));
+}
+
+/*
+ * Adds what needs a guard: node name -> null, and PV UID -> PV name. Returns false if nothing is
+ * going to need one.
+ */
+static bool find_places(const struct dc_claims *c, struct dc_view *view, json_t *places)
+{
     bool any = false;
 
     for (const struct dc_entry *e = NULL; (e = dc_work_next(c->work, c->reconciler, e));) {
-        if (!is_writing(e))
+        if (!may_need_guard(e))
             continue;
         any = true;
-        const json_t *hidden = dc_view_by_uid(view, DC_KUBE_PVC, e->fill.hidden_uid);
-        /* By the age of the hidden claim, so that a new controller keeps the guards. */
-        const int64_t age_s =
-            view->wall_ms / 1000 - dc_time_s(hidden, "metadata.creationTimestamp");
-
-        if (age_s < (int64_t)c->settings->guard_s || dc_json_annotation(hidden, DC_NOTE_MODE))
-            continue;
-        for (size_t i = 0; i < DC_LEN(notes); i++)
-            (void)json_object_set_new(nodes, dc_text(dc_json_annotation(hidden, notes[i])),
-                                      json_true());
+        add_places(c, view, e, places);
     }
     return any;
 }
 
-static void create_guards(struct dc_view *view, json_t *nodes, struct dc_outcome *out)
+static const char *get_place(const json_t *guard)
+{
+    if (strncmp(dc_name(guard), ZONE_PREFIX, strlen(ZONE_PREFIX)) == 0)
+        return dc_name(guard) + strlen(ZONE_PREFIX);
+    return dc_json_text_or_empty(guard, "spec.nodeName");
+}
+
+static void create_guards(struct dc_view *view, json_t *places, struct dc_outcome *out)
 {
     const json_t *home = dc_view_get(view, DC_KUBE_NAMESPACE, NULL, view->config->volumes_ns);
     const json_t *template = dc_worker_template_for(view, NULL);
     const char *name;
-    json_t *unused;
+    json_t *volume_name;
 
     if (!home || !template)
         return;
-    json_object_foreach (nodes, name, unused) {
+    json_object_foreach (places, name, volume_name) {
+        const json_t *volume =
+            dc_view_get(view, DC_KUBE_PV, NULL, json_string_value(volume_name));
         const json_t *node = dc_view_get(view, DC_KUBE_NODE, NULL, name);
 
+        if (volume && out->n_requests < BATCH)
+            dc_create(out, DC_KUBE_POD, make_zone_guard(template, home, volume));
         /* A drain that has evicted the guard must not find another. */
         if (node && !dc_json_bool(node, "spec.unschedulable") && out->n_requests < BATCH)
             dc_create(out, DC_KUBE_POD, make_guard(template, home, node));
@@ -142,25 +206,40 @@ static void reconcile_guards(struct dc_view *view, const json_t *object, void *s
         dc_wake_in(out, g->look_ms - view->now_ms);
         return;
     }
-    dc_autojson json_t *nodes = json_object();
-    const bool any = is_on && find_busy_nodes(c, &quiet, nodes);
+    dc_autojson json_t *places = json_object();
+    const bool any = is_on && find_places(c, &quiet, places);
 
     json_array_foreach (guards, i, guard)
-        if (json_object_del(nodes, dc_json_text_or_empty(guard, "spec.nodeName")) != 0 &&
-            !dc_json_is_deleting(guard) && out->n_requests < BATCH)
+        if (json_object_del(places, get_place(guard)) != 0 && !dc_json_is_deleting(guard) &&
+            out->n_requests < BATCH)
             dc_delete(out, DC_KUBE_POD, guard);
-    create_guards(&quiet, nodes, out);
+    create_guards(&quiet, places, out);
     if (out->n_requests == BATCH)
         return;
     g->look_ms = any ? view->now_ms + LOOK_MS : 0;
     dc_wake_in(out, any ? LOOK_MS : 0);
 }
 
+/* A wait for a person, or a step that keeps failing, must not keep a node for good. */
+void dc_guards_note_plan(struct dc_entry *e, const struct dc_observed *o,
+                         const struct dc_action *a)
+{
+    const bool progresses = a->report.event != DC_EVENT_WARNING && !o->fill.waits &&
+                            a->report.phase >= DC_PHASE_Resolving &&
+                            a->report.phase <= DC_PHASE_Rebinding;
+
+    if (!progresses || !o->claim.selected_node[0] || e->worker.exists)
+        e->holds_node_ms = 0;
+    else if (e->holds_node_ms == 0)
+        e->holds_node_ms = o->now_ms;
+    e->awaits_zone = strcmp(a->report.reason, "WaitingForNode") == 0;
+}
+
 void dc_guards_note_claim(struct dc_claims *c, const struct dc_entry *e)
 {
     const struct guards *g = dc_work_state(c->work, &dc_guard_reconciler, "");
 
-    if (c->settings->guard_s > 0 && is_writing(e) && g && g->look_ms == 0)
+    if (c->settings->guard_s > 0 && may_need_guard(e) && g && g->look_ms == 0)
         dc_wake(c->work, &dc_guard_reconciler, "");
 }
 

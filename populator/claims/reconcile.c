@@ -245,6 +245,7 @@ static void plan_claim(struct dc_action_run *run, struct dc_observation *s)
     dc_observe_shortage(run->view, report_refusal(&e->last, &action), s);
     dc_cache_check(&e->cache.trouble, &s->observed, &action);
     dc_backlog_note(&c->backlog, &e->backlog, &planned, run->view->now_ms);
+    dc_guards_note_plan(e, &s->observed, &action);
     report_status(run, &action, &planned);
 
     uint64_t wait_ms = hold_ms(c, e, &s->observed, &action);

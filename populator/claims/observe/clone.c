@@ -17,6 +17,7 @@
 #include "agents/nodes.h"
 #include "agents/pods.h"
 #include "agents/scratch_class.h"
+#include "agents/zones.h"
 #include "base/num.h"
 #include "base/text/json.h"
 #include "observe/fallback.h"

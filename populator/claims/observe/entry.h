@@ -234,6 +234,8 @@ struct dc_entry {
     uint64_t yield_ms;    /* since when it waits for a burst to end; 0: it does not */
     uint64_t deleting_ms; /* since when the claim is seen to be deleting; 0: it is not */
     struct dc_stall stall;
+    uint64_t holds_node_ms; /* since when its selected node waits for the volume, or 0 */
+    bool awaits_zone;       /* its volume needs a node in an empty zone */
     struct dc_backlog_claim backlog;
     char upload_uid[DC_UID_SIZE]; /* of the Upload that people are told to send to; "": none */
 };

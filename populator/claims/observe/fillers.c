@@ -11,6 +11,7 @@
 
 #include "agents/pods.h"
 #include "agents/worker.h"
+#include "agents/zones.h"
 #include "base/num.h"
 #include "base/text/json.h"
 #include "observe/placement.h"
@@ -326,6 +327,7 @@ static void observe_agents(struct dc_view *view, const struct dc_entry *e,
         ret->full_node = chosen;
     bool agent = ret->fit_node[0] && !dc_writer_is_pod(s->observed.hidden.route.writer);
     ret->stranded = s->volume && !agent && dc_volume_stranded(view, s->volume);
+    ret->zone_is_empty = !ret->fit_node[0] && dc_volume_awaits_node(view, s->volume);
 }
 
 void dc_observe_nodes(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)

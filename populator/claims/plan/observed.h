@@ -127,6 +127,7 @@ struct dc_obs_agents {
         fit_node; /* of a ready agent on a node that can reach the volume, and what is copied */
     /* One that could be fit_node, or the hidden claim's where the volume is to be attached, had it not as many volumes as it can take. */
     const char *full_node;
+    bool zone_is_empty; /* The volume is intact, but no node that can reach it is up. */
     bool on_selected,
         on_fill_node; /* a ready one on the claim's selected node, on the hidden claim's node */
     /* No Node object, or tainted out-of-service: an administrator's word that nothing writes. */

@@ -103,6 +103,21 @@ bool plan_leave_deleted_node(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_STRIP_NODE);
 }
 
+/* Nothing announces that a new node has had enough time to start. */
+#define ZONE_POLL_MS 30000u
+
+bool plan_await_zone(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!o->agents.zone_is_empty)
+        return false;
+    plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "WaitingForNode",
+                "PV %s is intact, but its zone has no ready node. Add a node that matches the "
+                "PV's nodeAffinity; Decant then continues",
+                o->hidden.volume_name);
+    a->wait_ms = ZONE_POLL_MS;
+    return plan_do(a, DC_ACT_REST);
+}
+
 void plan_add_placement(const struct dc_observed *o, struct dc_action *a)
 {
     static const char *const reasons[] = {"NoAgent", "NoNode", "DriverNotDirect",

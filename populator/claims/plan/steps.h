@@ -76,6 +76,8 @@ bool plan_report_progress(const struct dc_observed *o, const char *node, struct 
 plan_step plan_replace_agents;
 /* Asks the scheduler for another node if the one that it selected has been deleted. */
 plan_step plan_leave_deleted_node;
+/* Keeps a zonal volume until its zone has a node again. */
+plan_step plan_await_zone;
 /* Has an agent wait for an upload in place of a worker pod. */
 plan_step plan_await_sender;
 

@@ -116,7 +116,7 @@ static bool choose_node(const struct dc_observed *o, struct dc_action *a)
     if (plan_remote_copy(o, a))
         return true;
     if (!plan_set(o->agents.fit_node)) {
-        if (await_detach(o, a) || fall_back_unreached(o, a))
+        if (await_detach(o, a) || plan_await_zone(o, a) || fall_back_unreached(o, a))
             return true;
         plan_report(
             a, DC_PHASE_Filling, DC_EVENT_WARNING, "NoAgent",
@@ -150,7 +150,7 @@ static bool node_gone(const struct dc_observed *o, struct dc_action *a)
         return true;
     if (plan_set(o->agents.fit_node))
         return plan_record(o->agents.fit_node, p->generation + 1, a);
-    if (plan_remote_copy(o, a) || await_detach(o, a))
+    if (plan_remote_copy(o, a) || await_detach(o, a) || plan_await_zone(o, a))
         return true;
     plan_report(
         a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",

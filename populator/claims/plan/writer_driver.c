@@ -11,6 +11,8 @@ static bool choose_node(const struct dc_observed *o, struct dc_action *a)
 {
     if (plan_set(o->agents.fit_node))
         return plan_record(o->agents.fit_node, o->hidden.generation + 1, a);
+    if (plan_await_zone(o, a))
+        return true;
     if (o->agents.stranded) {
         plan_report(
             a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",

@@ -5,6 +5,8 @@
 #include "sim/sim.h"
 
 #define SIM_DRIVER "csi.example.org"
+/* A class with allowedTopologies creates volumes for the first zone that it lists. */
+#define SIM_ZONE "topology.kubernetes.io/zone"
 /*
  * For the metadata of a class: nothing else tells Decant that this driver's volumes are
  * private.

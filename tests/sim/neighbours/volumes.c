@@ -397,6 +397,31 @@ static bool refuse_source(const json_t *claim)
     return true;
 }
 
+static const char *find_zone(const json_t *class)
+{
+    const json_t *term = json_array_get(json_object_get(class, "allowedTopologies"), 0);
+    const json_t *zones =
+        dc_json_find(json_object_get(term, "matchLabelExpressions"), "key", SIM_ZONE);
+
+    return json_string_value(json_array_get(json_object_get(zones, "values"), 0));
+}
+
+/* topology.go, GenerateAccessibilityRequirements. */
+static bool is_outside_zone(const json_t *class, const char *node)
+{
+    const char *zone = dc_json_label(sim_get(DC_KUBE_NODE, NULL, node), SIM_ZONE);
+
+    return zone && find_zone(class) && strcmp(zone, find_zone(class)) != 0;
+}
+
+static void set_affinity(json_t *volume, const char *key, const char *value)
+{
+    sim_put(
+        volume, "spec.nodeAffinity.required.nodeSelectorTerms",
+        json_incref(sim_yaml("[{matchExpressions: [{key: %s, operator: In, values: ['%s']}]}]",
+                             key, value)));
+}
+
 static void provision(const json_t *claim)
 {
     const char *driver = dc_json_annotation(claim, PROVISIONER);
@@ -405,7 +430,8 @@ static void provision(const json_t *claim)
 
     if (!driver || !class || strcmp(driver, DC_FRONT_PROVISIONER) == 0 ||
         dc_json_str(claim, "spec.volumeName") || dc_json_is_deleting(claim) ||
-        dc_json_at(claim, "spec.selector") || (binds_late(claim) && !node))
+        dc_json_at(claim, "spec.selector") || (binds_late(claim) && !node) ||
+        is_outside_zone(class, node))
         return;
     const char *name = sim_text("pvc-%s", sim_uid(claim)), *content = read_source(claim);
     if (!content || sim_get(DC_KUBE_PV, NULL, name) || is_busy(name) || refuse_source(claim))
@@ -423,12 +449,10 @@ static void provision(const json_t *claim)
     sim_put(volume, "spec.csi.volumeAttributes.namespace", json_string(sim_namespace(claim)));
     if (!node)
         node = dc_json_str(class, "parameters.defaultNode");
-    if (node)
-        sim_put(volume, "spec.nodeAffinity.required.nodeSelectorTerms",
-                json_incref(
-                    sim_yaml("[{matchExpressions: [{key: kubernetes.io/hostname, operator: In, "
-                             "values: ['%s']}]}]",
-                             node)));
+    if (find_zone(class))
+        set_affinity(volume, SIM_ZONE, find_zone(class));
+    else if (node)
+        set_affinity(volume, "kubernetes.io/hostname", node);
     if (is_deleted_on_release(volume))
         sim_put(volume, "metadata.finalizers", json_pack("[s]", DELETES_VOLUME));
     sim_create_storage(volume, claim, class, sim_get_handle(find_source(claim)));

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "agents/pods.h"
+#include "agents/zones.h"
 #include "base/num.h"
 #include "lib/view_fixture.h"
 #include "observe/observe.h"

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+/* sim/test_cloud_disks.c - disks that live in a zone, outlive their nodes and have to be attached. */
+#include <string.h>
+
+#include "cache/controller.h"
+#include "claims/controller.h"
+#include "runtime/storage/traits.h"
+#include "sim/cache_world.h"
+
+#define IN_A    "storageClassName: zone-a"
+#define OF_DATA "source: {kind: PersistentVolumeClaim, name: data}"
+
+static void move_node(const char *name, const char *zone)
+{
+    sim_patch(sim_get(DC_KUBE_NODE, NULL, name), "{metadata: {labels: {" SIM_ZONE ": %s}}}",
+              zone);
+}
+
+/* node-1 is in zone a, and node-2 in zone b. Each zone has an Immediate class. */
+static void create_zones(const char *annotations)
+{
+    move_node("node-1", "a");
+    move_node("node-2", "b");
+    for (const char *zone = "ab"; zone[0]; zone++)
+        sim_create("{kind: StorageClass, metadata: {name: zone-%c, annotations: {%s}}, "
+                   "provisioner: " SIM_DRIVER
+                   ", allowedTopologies: [{matchLabelExpressions: [{key: " SIM_ZONE
+                   ", values: [%c]}]}]}",
+                   zone[0], annotations, zone[0]);
+    allow_worker_pods();
+    require_attachments();
+}
+
+/* --- Zones --- */
+
+static void keep_volumes_of_empty_zone(void)
+{
+    create_zones("");
+    use_image("app", "cached", "first", IN_A);
+    sim_source(URL)->fill_ms = 10 * SIM_MINUTE;
+    const json_t *claim = create_claim("disk", create_import("image", URL), IN_A);
+
+    sim_await(is_filling(claim));
+    const json_t *volume = volume_of(hidden_claim_of(claim)), *cached = find_cached("cached");
+
+    sim_set_agent_ready("node-1", false);
+    sim_restart_agent("node-1");
+    sim_delete(sim_get(DC_KUBE_NODE, NULL, "node-1"));
+    sim_await(is_waiting_for(claim, "WaitingForNode"));
+    sim_run_for(20 * SIM_MINUTE);
+    move_node("node-2", "a");
+    await_filled(claim, URL);
+    assert_string_equal(sim_uid(volume_of(claim)), sim_uid(volume));
+    assert_non_null(sim_latest(cached));
+}
+
+static void wake_empty_zone(void)
+{
+    create_zones("");
+    move_node("node-1", "b");
+    const json_t *claim = create_claim("disk", create_import("image", URL), IN_A);
+
+    sim_within(20 * SIM_SECOND, sim_count(DC_KUBE_POD, HIDDEN) == 1);
+    sim_run_for(20 * SIM_MINUTE);
+    sim_require_if_calm(sim_requests(DC_KUBE_CREATE, DC_KUBE_PVC) == 1);
+    move_node("node-1", "a");
+    await_filled(claim, URL);
+    sim_within(20 * SIM_SECOND, sim_count(DC_KUBE_POD, HIDDEN) == 0);
+}
+
+static void wake_empty_zone_by_worker(void)
+{
+    wake_empty_zone();
+}
+
+static void guard_node_during_snapshot(void)
+{
+    allow_worker_pods();
+    sim_patch(sim_get(DC_KUBE_NODE, NULL, "node-1"),
+              "{metadata: {labels: {karpenter.sh/nodepool: spot}}}");
+    sim_create_filled_claim("app", "data", "v1");
+    sim_pause(&sim_snapshot_uploader, true);
+    const json_t *claim = create_on_node("disk", create_clone("copy", OF_DATA), 1);
+
+    sim_within(14 * SIM_SECOND,
+               dc_json_text_is(sim_next(DC_KUBE_POD, HIDDEN, NULL), "spec.nodeName", "node-1"));
+    sim_pause(&sim_snapshot_uploader, false);
+    await_filled(claim, "v1");
+    sim_within(20 * SIM_SECOND, sim_count(DC_KUBE_POD, HIDDEN) == 0);
+}
+
+/* --- The scenarios --- */
+
+static struct dc_claims_settings by_agents = {
+    .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}, .guard_s = 30};
+static struct dc_claims_settings by_pods;
+static struct dc_cache_limits limits = {
+    .cluster_bytes = 10 * DC_GIB, .namespace_bytes = 10 * DC_GIB, .max_days = 1};
+static const struct dc_controller_entry with_agents[] = {
+    {&dc_claims_controller, &by_agents}, {&dc_cache_controller, &limits}, {0}};
+static const struct dc_controller_entry with_pods[] = {{&dc_claims_controller, &by_pods}, {0}};
+static const struct sim_neighbour *const neighbours[] = {SIM_STORAGE, SIM_SNAPSHOTS, SIM_PODS,
+                                                         &sim_agent,  &attacher,     NULL};
+
+#define SCENARIO(function, who, runs)                                                 \
+    .name = #function, .run = function, .controllers = who, .neighbours = neighbours, \
+    .check = check_invariants, .max_runs = runs
+
+static const struct sim_scenario scenarios[] = {
+    {SCENARIO(keep_volumes_of_empty_zone, with_agents, 3)},
+    {SCENARIO(wake_empty_zone, with_agents, 4)},
+    {SCENARIO(wake_empty_zone_by_worker, with_pods, 3), .certificates = true},
+    {SCENARIO(guard_node_during_snapshot, with_agents, 3)},
+};
+
+SIM_MAIN(scenarios)
