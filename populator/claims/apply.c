@@ -84,7 +84,9 @@ static void learn_from_deletion(struct dc_action_run *run)
     if (!e->last.discards)
         return;
     dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_VOLUME);
-    e->restarts = now_ms - e->discarded_ms > CALM_MS ? 1 : e->restarts + 1;
+    if (now_ms - e->discarded_ms > CALM_MS && e->restarts < DC_PLAN_RESTARTS_MAX)
+        e->restarts = 0;
+    e->restarts++;
     e->discarded_ms = now_ms;
 }
 

@@ -128,6 +128,9 @@ struct dc_action {
     "of that claim starts on the same node meanwhile and stays in ContainerCreating, delete " \
     "that pod once (%.300s)"
 
+/* After losing this many volumes in a row, a PVC gets only one per hour, because disks cost money. */
+#define DC_PLAN_RESTARTS_MAX 10u
+
 /* The reason of a cache claim that is to free its room. */
 #define DC_PLAN_NO_ROOM "NoRoom"
 

@@ -9,6 +9,7 @@
 
 /* Looks at a registry that does not answer, before a node is to pull from it all the same. */
 #define UNSEEN_TRIES 2
+#define HOUR_MS      3600000u
 
 /* What no change around the claim can mend: no finalizer for these. */
 static bool wrong_claim(const struct dc_observed *o, struct dc_action *a)
@@ -234,6 +235,14 @@ static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a
             "the volume is made for node %s, which is tainted, cordoned or not ready: no "
             "other node suits the claim, and its pods may need a toleration",
             a->node);
+    if (o->restarts >= DC_PLAN_RESTARTS_MAX && plan_must_wait(o, o->discarded_ms, HOUR_MS, a)) {
+        plan_report(
+            a, DC_PHASE_Pending, DC_EVENT_WARNING, "TooManyVolumes",
+            "%u volumes in a row were discarded, so Decant tries only once an hour. Fix the "
+            "cause in the earlier events, then run: kubectl decant retry -n %s %s",
+            o->restarts, o->claim.ns, o->claim.name);
+        return true;
+    }
     if (o->restarts > 0 &&
         plan_must_wait(o, o->discarded_ms, dc_plan_backoff_ms(o->restarts, o->jitter), a))
         return true;

@@ -4,12 +4,17 @@
 
 #define EMPTY_ZONE (o->agents.zone_is_empty = true, o->agents.fit_node = "")
 
-#define CASES(X)                                                               \
-    X(empty_zone, bound, REST, Filling, "WaitingForNode", EMPTY_ZONE)          \
-    X(zone_emptied, fill, REST, Filling, "WaitingForNode", EMPTY_ZONE;         \
-      o->agents.on_fill_node = false; o->agents.fill_node_gone = true)         \
-    X(empty_zone_of_clone, bound, REST, Filling, "WaitingForNode", EMPTY_ZONE; \
-      o->hidden.route.writer = DC_WRITER_DRIVER; o->attachment.awaits_copy = true)
+#define CASES(X)                                                                         \
+    X(empty_zone, bound, REST, Filling, "WaitingForNode", EMPTY_ZONE)                    \
+    X(zone_emptied, fill, REST, Filling, "WaitingForNode", EMPTY_ZONE;                   \
+      o->agents.on_fill_node = false; o->agents.fill_node_gone = true)                   \
+    X(empty_zone_of_clone, bound, REST, Filling, "WaitingForNode", EMPTY_ZONE;           \
+      o->hidden.route.writer = DC_WRITER_DRIVER; o->attachment.awaits_copy = true)       \
+    X(many_lost, resolve, REST, Pending, "TooManyVolumes", o->restarts = 10;             \
+      o->now_ms = 3599999)                                                               \
+    X(many_lost_an_hour_ago, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+      o->restarts = 10;                                                                  \
+      o->now_ms = 3600000)
 
 CASES(PLAN_CHANGE)
 

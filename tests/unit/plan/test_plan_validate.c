@@ -143,7 +143,7 @@ static void at_backup(struct dc_observed *o)
       o->discarded_ms = AT_MS - 1000)                                                          \
     X(forgiven, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                    \
       o->discarded_ms = AT_MS)                                                                 \
-    X(lost_many, resolve, REST, Provisioning, "Provisioning", o->restarts = 1000;              \
+    X(lost_many, resolve, REST, Provisioning, "Provisioning", o->restarts = 9;                 \
       o->discarded_ms = AT_MS)                                                                 \
     X(fronted, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",                     \
       o->class.csi = false;                                                                    \
