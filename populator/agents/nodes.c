@@ -281,7 +281,7 @@ static bool is_term_met(const json_t *term, const json_t *node)
 }
 
 /* allowedTopologies of a StorageClass, v1: terms are ORed, expressions in one ANDed. */
-static bool is_allowed(const json_t *class, const json_t *node)
+bool dc_class_allows_node(const json_t *class, const json_t *node)
 {
     const json_t *terms = json_object_get(class, "allowedTopologies"), *term;
     size_t i;
@@ -306,7 +306,7 @@ static bool can_reach_volume(struct dc_view *view, const json_t *volume, const c
 static bool is_suitable_node(struct dc_view *view, const struct dc_node_needs *needs,
                              const char *name, const json_t *node)
 {
-    if (dc_node_gone(node) || !is_allowed(needs->class, node) ||
+    if (dc_node_gone(node) || !dc_class_allows_node(needs->class, node) ||
         !dc_placement_allows(needs->placement, node))
         return false;
     if (needs->volume && !dc_volume_fits_node(needs->volume, node))

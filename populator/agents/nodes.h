@@ -17,6 +17,8 @@ bool dc_node_down(const json_t *node);
 const json_t *dc_workload_settings(struct dc_view *view);
 /* Where fills may run: nodeSelector, affinity and tolerations of the CDI object. NULL: anywhere. */
 const json_t *dc_workload_placement(struct dc_view *view);
+/* By its allowedTopologies. */
+bool dc_class_allows_node(const json_t *class, const json_t *node);
 /* By its nodeSelector and the required terms of its nodeAffinity. */
 bool dc_placement_allows(const json_t *placement, const json_t *node);
 

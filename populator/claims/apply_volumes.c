@@ -64,6 +64,12 @@ static struct dc_proxy_request describe_proxy(const struct dc_action_run *run)
                                      c->needs_unique_name};
 }
 
+/* In an Immediate class, a volume is provisioned beside its source where that helps and is allowed. */
+static const char *choose_clone_node(const struct dc_obs_origin *o, enum dc_strategy strategy)
+{
+    return o->outside_class || (o->crosses_zones && strategy == DC_STRATEGY_CSI) ? "" : o->node;
+}
+
 void dc_run_create_hidden_claim(struct dc_action_run *run)
 {
     const struct dc_observation *s = run->s;
@@ -81,7 +87,7 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
                       ? s->observed.copy_source.volume
                       : o->volume,
         .origin = o->uid,
-        .node = o->node,
+        .node = choose_clone_node(o, a->strategy),
     };
     const char *class = dc_text(s->observed.claim.class_name);
     bool at_risk = dc_new_volume_at_risk(run->view, class);

@@ -2,6 +2,7 @@
 /* sim/test_cloud_disks.c - disks that live in a zone, outlive their nodes and have to be attached. */
 #include <string.h>
 
+#include "base/num.h"
 #include "cache/controller.h"
 #include "claims/controller.h"
 #include "runtime/storage/traits.h"
@@ -14,6 +15,12 @@ static void move_node(const char *name, const char *zone)
 {
     sim_patch(sim_get(DC_KUBE_NODE, NULL, name), "{metadata: {labels: {" SIM_ZONE ": %s}}}",
               zone);
+}
+
+static void annotate_class(const char *name, const char *annotations)
+{
+    sim_patch(sim_get(DC_KUBE_STORAGECLASS, NULL, name), "{metadata: {annotations: {%s}}}",
+              annotations);
 }
 
 /* node-1 is in zone a, and node-2 in zone b. Each zone has an Immediate class. */
@@ -89,6 +96,33 @@ static void guard_node_during_snapshot(void)
     sim_within(20 * SIM_SECOND, sim_count(DC_KUBE_POD, HIDDEN) == 0);
 }
 
+static void clone_into_zone_b(const char *strategy)
+{
+    await_filled(create_claim("data", create_import("image", URL), IN_A), URL);
+    const json_t *clone = create_clone("copy", OF_DATA);
+    const json_t *claims[] = {create_claim("by-class", clone, "storageClassName: zone-b"),
+                              create_on_node("by-pod", clone, 2)};
+
+    for (size_t i = 0; i < DC_LEN(claims); i++) {
+        await_filled(claims[i], URL);
+        sim_require_if_calm(
+            dc_json_text_is(population_of(claims[i]), "status.strategy", strategy));
+    }
+}
+
+static void restore_across_zones(void)
+{
+    annotate_class("late", DC_NOTE_SNAPSHOTS_CROSS_ZONES ": 'true'");
+    create_zones(DC_NOTE_SNAPSHOTS_CROSS_ZONES ": 'true'");
+    clone_into_zone_b("csi");
+}
+
+static void copy_across_zones(void)
+{
+    create_zones("");
+    clone_into_zone_b("copy");
+}
+
 /* --- The scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -111,6 +145,8 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(wake_empty_zone, with_agents, 4)},
     {SCENARIO(wake_empty_zone_by_worker, with_pods, 3), .certificates = true},
     {SCENARIO(guard_node_during_snapshot, with_agents, 3)},
+    {SCENARIO(restore_across_zones, with_agents, 4)},
+    {SCENARIO(copy_across_zones, with_pods, 3), .certificates = true},
 };
 
 SIM_MAIN(scenarios)

@@ -12,6 +12,7 @@
 #include "base/time/clock.h"
 #include "observe/grants.h"
 #include "observe/placement.h"
+#include "runtime/storage/traits.h"
 
 /* For room, or for the end of a cache claim of the same name. */
 #define PATIENCE_MS 60000
@@ -337,6 +338,13 @@ static const char *choose_node(struct dc_view *view, struct dc_entry *e,
     return dc_place_cached(view, e, &needs, s);
 }
 
+static bool restores_in_any_zone(struct dc_view *view, const struct dc_observation *s)
+{
+    return dc_class_traits(s->class).snapshots_cross_zones &&
+           dc_json_find(dc_view_all(view, DC_KUBE_SNAPSHOTCLASS), "driver",
+                        s->observed.class.provisioner);
+}
+
 /* Where there can be none, the first cached volume serves. */
 static void observe_local_copy(struct dc_view *view, struct dc_entry *e,
                                struct dc_observation *s)
@@ -346,7 +354,7 @@ static void observe_local_copy(struct dc_view *view, struct dc_entry *e,
 
     if (!is_local(volume))
         return;
-    const bool may_copy = local.state == DC_CACHED_READY &&
+    const bool may_copy = local.state == DC_CACHED_READY && !restores_in_any_zone(view, s) &&
                           dc_cache_request(first) == s->observed.claim.request_bytes &&
                           can_copy(view, s, volume);
     if (may_copy || json_array_size(s->cache.spares) > 0)

@@ -26,6 +26,7 @@
 #include "observe/snapshot.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/drivers.h"
+#include "runtime/storage/traits.h"
 
 enum dc_strategy dc_strategy_of(const char *name)
 {
@@ -523,6 +524,31 @@ static void observe_traits(struct dc_view *view, const json_t *source_claim,
     o->by_volume = !o->snapshot && !o->lossy && dc_class_clones_volumes(view, s->class);
 }
 
+/* Prefers a node beside the source that the PVC's class allows. */
+static void observe_topology(struct dc_view *view, struct dc_observation *s)
+{
+    struct dc_obs_origin *o = &s->observed.origin;
+    const json_t *node;
+    size_t i;
+
+    /* A snapshot with a node is managed by that node's own csi-snapshotter. */
+    o->crosses_zones = !o->by_volume && !(o->snapshot && o->node[0]) &&
+                       dc_class_traits(s->class).snapshots_cross_zones;
+    if (!o->node[0] ||
+        dc_class_allows_node(s->class, dc_view_get(view, DC_KUBE_NODE, NULL, o->node)))
+        return;
+    const json_t *nodes = dc_view_all(view, DC_KUBE_NODE);
+
+    json_array_foreach (nodes, i, node) {
+        if (dc_class_allows_node(s->class, node) &&
+            is_on(view, s->origin_volume, o->snapshot, dc_name(node))) {
+            o->node = dc_name(node);
+            return;
+        }
+    }
+    o->outside_class = true;
+}
+
 /* So that one snapshot finds all who wait for one. */
 static void note_origin(struct dc_entry *e, const struct dc_observation *s)
 {
@@ -587,6 +613,8 @@ void dc_observe_clone(struct dc_view *view, struct dc_entry *e, struct dc_observ
     observe_size(source_claim, s);
     dc_observe_fallback(view, e, source_claim, s);
     observe_traits(view, source_claim, s);
+    if (o->exists)
+        observe_topology(view, s);
     observe_reading(view, e, s);
     if (s->observed.hidden.strategy == DC_STRATEGY_COPY && s->observed.hidden.copied[0])
         s->copied = dc_view_get(view, DC_KUBE_PV, NULL, s->observed.hidden.copied);

@@ -106,6 +106,10 @@ struct dc_obs_origin {
     bool by_volume; /* the driver is to clone the claim's volume, without a snapshot */
     bool allocates; /* spec.preallocation */
     enum dc_refused refused;
+    /* The allowedTopologies of the PVC's class exclude every node that can reach it. */
+    bool outside_class;
+    /* The driver restores its snapshots in any zone. */
+    bool crosses_zones;
     bool on_selected; /* The claim's selected node can reach it */
     const char *node; /* where it is, when it is of one node; "" */
     bool direct;      /* the agents may call its driver */

@@ -120,7 +120,7 @@ static const char *not_csi(const struct dc_observed *o)
         return s->classless;
     if (s->allocates)
         return "spec.preallocation asks for all blocks to be allocated";
-    if (plan_is_elsewhere(o))
+    if (plan_is_elsewhere(o) && !s->crosses_zones)
         return plan_set(o->claim.selected_node)
                    ? "the source cannot be reached from the pod's node"
                    : "the source cannot be reached from the node that suits the claim";

@@ -109,7 +109,7 @@ void plan_add_placement(const struct dc_observed *o, struct dc_action *a);
 static inline bool plan_is_elsewhere(const struct dc_observed *o)
 {
     if (!o->class.wait_for_consumer)
-        return false;
+        return o->origin.outside_class;
     return plan_set(o->claim.selected_node) ? !o->origin.on_selected : o->agents.new_elsewhere;
 }
 

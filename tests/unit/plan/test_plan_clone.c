@@ -200,6 +200,10 @@ static void at_gone(struct dc_observed *o)
     X(consumer, clone, REST, Pending, "WaitForFirstConsumer", o->class.wait_for_consumer = true) \
     X(elsewhere, clone, REST, Pending, "CloneSourceElsewhere", \
       (o->class.wait_for_consumer = true, o->claim.selected_node = "node-2")) \
+    X(other_zone, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", \
+      o->origin.outside_class = o->origin.crosses_zones = true) \
+    X(other_zone_copied, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
+      (o->origin.outside_class = true, o->agents.source_node = "node-1")) \
     X(elsewhere_on, clone, REST, Pending, "CloneSourceElsewhere", \
       (o->class.wait_for_consumer = true, o->claim.selected_node = "node-2", \
        o->origin.node = "node-1")) \
