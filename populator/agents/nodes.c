@@ -253,13 +253,25 @@ static void add_slot_keys(const json_t *attachment, struct dc_keys *ret)
 
 static const struct dc_index by_slot = {DC_KUBE_VOLUMEATTACHMENT, add_slot_keys};
 
-/* As the scheduler counts: what is attached by this driver, against what it can take. */
-static bool has_slot(struct dc_view *view, const json_t *entry, const char *driver,
-                     const char *node)
+static void add_own_slot_keys(const json_t *attachment, struct dc_keys *ret)
 {
-    int64_t most = dc_json_int(entry, "allocatable.count");
+    const char *of;
 
-    return most <= 0 || dc_view_count(view, &by_slot, driver, node) < (size_t)most;
+    if (dc_is_ours(attachment, &of))
+        add_slot_keys(attachment, ret);
+}
+
+struct dc_attach_slots dc_count_attach_slots(struct dc_view *view, const char *driver,
+                                             const char *node)
+{
+    static const struct dc_index by_own_slot = {DC_KUBE_VOLUMEATTACHMENT, add_own_slot_keys};
+    const int64_t limit = dc_json_int(
+        driver_on(dc_view_get(view, DC_KUBE_CSINODE, NULL, node), driver), "allocatable.count");
+
+    if (limit <= 0)
+        return (struct dc_attach_slots){0};
+    return (struct dc_attach_slots){(size_t)limit, dc_view_count(view, &by_slot, driver, node),
+                                    dc_view_count(view, &by_own_slot, driver, node)};
 }
 
 static bool is_term_met(const json_t *term, const json_t *node)
@@ -406,6 +418,7 @@ const char *dc_choose_node(struct dc_view *view, const struct dc_node_needs *nee
 
 bool dc_node_has_slot(struct dc_view *view, const char *driver, const char *node)
 {
-    return has_slot(view, driver_on(dc_view_get(view, DC_KUBE_CSINODE, NULL, node), driver),
-                    driver, node);
+    const struct dc_attach_slots slots = dc_count_attach_slots(view, driver, node);
+
+    return slots.limit == 0 || slots.used < slots.limit;
 }

@@ -67,6 +67,12 @@ struct dc_node_needs {
  */
 const char *dc_choose_node(struct dc_view *view, const struct dc_node_needs *needs);
 
+struct dc_attach_slots {
+    size_t limit; /* 0 if the driver reports none. */
+    size_t used, used_by_us;
+};
+struct dc_attach_slots dc_count_attach_slots(struct dc_view *view, const char *driver,
+                                             const char *node);
 /* Whether the driver takes one volume more there. */
 bool dc_node_has_slot(struct dc_view *view, const char *driver, const char *node);
 

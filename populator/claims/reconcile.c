@@ -307,6 +307,7 @@ static void clear_claim(void *context, void *state)
     dc_probes_leave(&c->probes, e);
     dc_fill_stream_leave(e);
     dc_tally_remove(&c->observer.fills, e->uid);
+    dc_tally_remove(&c->observer.slots, e->uid);
     dc_worker_share_forget(&c->sharers, e->uid);
     dc_entry_done(e);
 }

@@ -123,6 +123,38 @@ static void copy_across_zones(void)
     clone_into_zone_b("copy");
 }
 
+/* --- Attachments --- */
+
+/* Two nodes have four slots each. */
+static void leave_slots_for_pods(void)
+{
+    const json_t *import = create_import("image", URL), *claims[8];
+    size_t most = 0;
+
+    sim_each (node, DC_KUBE_CSINODE, NULL)
+        sim_patch(node,
+                  "{spec: {drivers: [{name: " SIM_DRIVER
+                  ", nodeID: %s, allocatable: {count: 4}}]}}",
+                  sim_name(node));
+    create_zones("");
+    sim_source(URL)->fill_ms = 20 * SIM_SECOND;
+    for (size_t i = 0; i < DC_LEN(claims); i++)
+        claims[i] = create_claim_with(sim_text("disk-%zu", i), import,
+                                      "annotations: {" DC_NOTE_IMMEDIATE ": 'true'}", LATE);
+    for (unsigned second = 0; second < 60; second++) {
+        sim_run_for(SIM_SECOND);
+        most = DC_MAX(most, sim_running_fills());
+    }
+    sim_require_if_calm(most == 4);
+    for (size_t i = 0; i < DC_LEN(claims); i++)
+        await_filled(claims[i], URL);
+}
+
+static void leave_slots_beside_workers(void)
+{
+    leave_slots_for_pods();
+}
+
 /* --- The scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -147,6 +179,8 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(guard_node_during_snapshot, with_agents, 3)},
     {SCENARIO(restore_across_zones, with_agents, 4)},
     {SCENARIO(copy_across_zones, with_pods, 3), .certificates = true},
+    {SCENARIO(leave_slots_for_pods, with_agents, 3), .certificates = true},
+    {SCENARIO(leave_slots_beside_workers, with_pods, 3), .certificates = true},
 };
 
 SIM_MAIN(scenarios)

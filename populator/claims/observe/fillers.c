@@ -321,8 +321,7 @@ static void observe_agents(struct dc_view *view, const struct dc_entry *e,
         ret->volume_only_node = fit_node(view, s, NULL, attaches);
     if (attaches && !ret->fit_node[0] && !ret->on_fill_node)
         ret->full_node = fit_node(view, s, other, false);
-    /* Many uploads may wait on a node, which has no room for all of their volumes at a time. */
-    if (attaches && !t->exists && ret->on_fill_node && dc_upload_is(s) &&
+    if (attaches && !t->exists && ret->on_fill_node &&
         !dc_node_has_slot(view, dc_json_text_or_empty(s->volume, "spec.csi.driver"), chosen))
         ret->full_node = chosen;
     bool agent = ret->fit_node[0] && !dc_writer_is_pod(s->observed.hidden.route.writer);

@@ -53,6 +53,7 @@ void dc_observer_done(struct dc_observer *observer)
 {
     dc_tally_done(&observer->volumes);
     dc_tally_done(&observer->fills);
+    dc_tally_done(&observer->slots);
     json_decref(observer->proxy_errors);
 }
 

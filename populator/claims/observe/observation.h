@@ -56,7 +56,8 @@ struct dc_observer {
     struct dc_refusals
         crowded; /* classes of which a cached volume was displaced: none is asked for */
     struct dc_node_tally volumes,
-        fills; /* where they are, by the UID of the claim: see placement.h */
+        fills;                  /* where they are, by the UID of the claim: see placement.h */
+    struct dc_node_tally slots; /* see slots.h */
     struct dc_asked_snapshot asked[DC_ASKED_SNAPSHOTS];
     /* The UID of a proxy PVC -> {"count", "message"} of its ProvisioningFailed events. */
     json_t *proxy_errors;

@@ -23,6 +23,7 @@
 #include "observe/clone.h"
 #include "observe/fillers.h"
 #include "observe/route_record.h"
+#include "observe/slots.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/private_storage.h"
@@ -624,6 +625,7 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     observe_returned(view, e, ret);
     dc_observe_worker(view, e, ret);
     dc_observe_nodes(view, e, ret);
+    dc_observe_slots(view, ret);
     dc_observe_spares(view, e, ret);
     observe_findings(view, e, ret);
     if (o->hidden.uid[0])

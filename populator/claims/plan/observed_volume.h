@@ -49,6 +49,7 @@ struct dc_obs_attachment {
     bool needed; /* by the volume's driver, before a node can use the volume */
     bool later;  /* ... but not before somebody sends what the volume is to be filled with */
     bool awaits_copy; /* It succeeds only when the driver's restore or clone is complete. */
+    bool is_queued;   /* Other fills hold all the attach slots that Decant may use. */
     bool exists, deleting, attached;
     const char *node;
     const char *error; /* of the last try to attach, or to detach; "": none */

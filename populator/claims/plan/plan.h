@@ -6,6 +6,8 @@
  * two steps (a crash, a stale observation, a reordered event) is met by planning again.
  */
 #pragma once
+#include <stddef.h>
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -151,6 +153,10 @@ void dc_plan_import(const struct dc_observed *o, struct dc_action *ret);
 
 const char *dc_action_name(enum dc_action_kind kind); /* for logs and metrics: "ATTACH" */
 const char *dc_phase_name(enum dc_phase phase);       /* "Filling"; NONE: "" */
+
+/* Whether a fill may take one of `limit` attach slots (0: no limit) beside those that are taken. */
+bool dc_plan_grants_slot(const struct dc_obs_claim *claim, size_t limit, size_t ours,
+                         size_t others);
 
 /* Does a failure with this reason get better by itself? retryable: who told it says so. */
 bool dc_plan_passes(const char *reason, bool retryable);

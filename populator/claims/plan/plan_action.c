@@ -226,7 +226,7 @@ static bool is_ordinary_wait(const struct dc_action *a)
            r->phase != DC_PHASE_NONE && r->phase != DC_PHASE_Succeeded &&
            r->phase != DC_PHASE_Failed && !plan_same(r->reason, "WaitForFirstConsumer") &&
            !plan_same(r->reason, "WaitingForUpload") &&
-           !plan_same(r->reason, "WaitingForCache");
+           !plan_same(r->reason, "WaitingForCache") && !plan_same(r->reason, "WaitingForSlot");
 }
 
 void dc_stall_check(struct dc_stall *stall, const struct dc_observed *o, uint64_t pulled_bytes,

@@ -78,6 +78,8 @@ plan_step plan_replace_agents;
 plan_step plan_leave_deleted_node;
 /* Keeps a zonal volume until its zone has a node again. */
 plan_step plan_await_zone;
+/* Waits while other fills hold all the attach slots that Decant may use. */
+plan_step plan_await_slot;
 /* Has an agent wait for an upload in place of a worker pod. */
 plan_step plan_await_sender;
 

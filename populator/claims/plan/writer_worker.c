@@ -77,6 +77,8 @@ static bool create_worker(const struct dc_observed *o, struct dc_action *a)
             p->volume_name);
         return plan_discard(o, a);
     }
+    if (plan_await_slot(o, a))
+        return true;
     if (!w->possible) {
         plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "WorkerTemplateMissing",
                     "waiting for PodTemplate decant-worker, from which the pod is made that "

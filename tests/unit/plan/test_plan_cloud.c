@@ -14,7 +14,12 @@
       o->now_ms = 3599999)                                                               \
     X(many_lost_an_hour_ago, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->restarts = 10;                                                                  \
-      o->now_ms = 3600000)
+      o->now_ms = 3600000)                                                               \
+    X(queued, fill, REST, Filling, "WaitingForSlot",                                     \
+      o->attachment.needed = o->attachment.is_queued = true)                             \
+    X(queued_worker, worker, REST, Filling, "WaitingForSlot",                            \
+      o->worker.state = DC_WORKER_NONE;                                                  \
+      o->attachment.is_queued = true)
 
 CASES(PLAN_CHANGE)
 
@@ -26,9 +31,25 @@ static void test_table(void **state)
     plan_table("cloud", cases, DC_LEN(cases));
 }
 
+static void test_share_of_slots(void **state)
+{
+    const struct dc_obs_claim unused = {.selected_node = ""},
+                              awaited = {.selected_node = "node-1"};
+
+    (void)state;
+    assert_true(dc_plan_grants_slot(&unused, 0, 100, 100));
+    assert_true(dc_plan_grants_slot(&unused, 4, 0, 3));
+    assert_true(dc_plan_grants_slot(&unused, 4, 1, 1));
+    assert_false(dc_plan_grants_slot(&unused, 4, 1, 2));
+    assert_false(dc_plan_grants_slot(&unused, 4, 2, 0));
+    assert_true(dc_plan_grants_slot(&awaited, 4, 2, 1));
+    assert_false(dc_plan_grants_slot(&awaited, 4, 2, 2));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_table)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_table),
+                                       cmocka_unit_test(test_share_of_slots)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -64,6 +64,8 @@ static void test_what_is_no_stall(void **state)
          .report = {.phase = DC_PHASE_Filling, .reason = "WaitingForUpload"}},
         {.kind = DC_ACT_REST,
          .report = {.phase = DC_PHASE_Provisioning, .reason = "WaitingForCache"}},
+        {.kind = DC_ACT_REST,
+         .report = {.phase = DC_PHASE_Filling, .reason = "WaitingForSlot"}},
     };
     struct dc_observed o;
 

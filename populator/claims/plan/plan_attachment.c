@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * plan/plan_attachment.c - our VolumeAttachment, for drivers that attach volumes.
+ *
+ * It is created once node and generation are on the temporary PVC. Deleting it detaches the disk
+ * whoever else has attached it to that node, so it is gone before the volume changes hands.
+ */
+#include "plan/steps.h"
+
+/* Nothing announces that a reservation has ended. */
+#define QUEUE_POLL_MS 1000u
+
+/*
+ * Fills take at most half of the slots and leave one free, but one fill can always proceed. For a
+ * PVC that a pod waits for, the scheduler has set a slot aside.
+ */
+bool dc_plan_grants_slot(const struct dc_obs_claim *claim, size_t limit, size_t ours,
+                         size_t others)
+{
+    if (limit == 0 || ours == 0)
+        return true;
+    if (plan_set(claim->selected_node))
+        return ours + others < limit;
+    return ours < limit / 2 && ours + others + 1 < limit;
+}
+
+bool plan_await_slot(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!o->attachment.is_queued)
+        return false;
+    plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "WaitingForSlot",
+                "waiting for other PVCs to be populated before PV %s is attached, to leave "
+                "attach slots free for pods",
+                o->hidden.volume_name);
+    a->wait_ms = QUEUE_POLL_MS;
+    return plan_do(a, DC_ACT_REST);
+}
+
+bool plan_attach(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_attachment *t = &o->attachment;
+    const char *volume = o->hidden.volume_name, *node = o->hidden.node;
+
+    if (t->exists && (t->deleting || !plan_same(t->node, node))) {
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "WaitingForDetach",
+                    "waiting until an older VolumeAttachment of volume %s is gone", volume);
+        return plan_detach(o, a);
+    }
+    if (!t->needed || (t->exists && t->attached))
+        return false;
+    if (plan_await_slot(o, a))
+        return true;
+    if (plan_set(t->error)) {
+        plan_report(
+            a, DC_PHASE_Filling, DC_EVENT_WARNING, "AttachFailed",
+            "volume %s cannot be attached to node %s; the cluster retries automatically: "
+            "%.300s",
+            volume, node, t->error);
+        return plan_do(a, DC_ACT_REST);
+    }
+    plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Attaching",
+                "waiting for volume %s to be attached to node %s", volume, node);
+    if (t->exists)
+        return plan_do(a, DC_ACT_REST);
+    a->node = node;
+    return plan_do(a, DC_ACT_ATTACH);
+}
+
+bool plan_detach(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_attachment *t = &o->attachment;
+
+    if (!t->exists)
+        return false;
+    if (t->deleting) {
+        if (plan_set(t->error))
+            plan_report(a, a->report.phase, DC_EVENT_WARNING, "DetachFailed",
+                        "waiting until the volume is detached from node %s; the cluster "
+                        "retries automatically: %.300s",
+                        t->node, t->error);
+        return plan_do(a, DC_ACT_REST);
+    }
+    if (o->volume.attached && plan_same(o->volume.claim_uid, o->claim.uid))
+        return plan_do(a, DC_ACT_REST); /* The claim's pod has it: ours would take it away */
+    return plan_do(a, DC_ACT_DETACH);
+}
