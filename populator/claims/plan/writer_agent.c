@@ -29,6 +29,8 @@
 
 /* A driver's plugin that is updated is away for a moment. */
 #define TRIES 3u
+/* A device can appear long after it is reported as attached. With the back-off, this is a minute. */
+#define ATTACHED_TRIES 8u
 
 static bool can_fall_back(const struct dc_observed *o)
 {
@@ -45,7 +47,7 @@ static bool start_over_by_pod(const struct dc_observed *o, struct dc_action *a)
 static bool is_refused(const struct dc_observed *o)
 {
     return o->fill.state == DC_FILL_FAILED && plan_set(o->fill.refused_by) &&
-           (!o->class.direct || o->idle + 1 >= TRIES);
+           (!o->class.direct || o->idle + 1 >= (o->attachment.needed ? ATTACHED_TRIES : TRIES));
 }
 
 /* kubelet may read what we may not. */

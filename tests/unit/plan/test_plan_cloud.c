@@ -3,23 +3,28 @@
 #include "plan_fixture.h"
 
 #define EMPTY_ZONE (o->agents.zone_is_empty = true, o->agents.fit_node = "")
+#define NO_DEVICE \
+    (o->fill.refused_by = "csi.example", o->attachment.needed = o->worker.possible = true)
 
-#define CASES(X)                                                                         \
-    X(empty_zone, bound, REST, Filling, "WaitingForNode", EMPTY_ZONE)                    \
-    X(zone_emptied, fill, REST, Filling, "WaitingForNode", EMPTY_ZONE;                   \
-      o->agents.on_fill_node = false; o->agents.fill_node_gone = true)                   \
-    X(empty_zone_of_clone, bound, REST, Filling, "WaitingForNode", EMPTY_ZONE;           \
-      o->hidden.route.writer = DC_WRITER_DRIVER; o->attachment.awaits_copy = true)       \
-    X(many_lost, resolve, REST, Pending, "TooManyVolumes", o->restarts = 10;             \
-      o->now_ms = 3599999)                                                               \
-    X(many_lost_an_hour_ago, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
-      o->restarts = 10;                                                                  \
-      o->now_ms = 3600000)                                                               \
-    X(queued, fill, REST, Filling, "WaitingForSlot",                                     \
-      o->attachment.needed = o->attachment.is_queued = true)                             \
-    X(queued_worker, worker, REST, Filling, "WaitingForSlot",                            \
-      o->worker.state = DC_WORKER_NONE;                                                  \
-      o->attachment.is_queued = true)
+#define CASES(X)                                                                           \
+    X(empty_zone, bound, REST, Filling, "WaitingForNode", EMPTY_ZONE)                      \
+    X(zone_emptied, fill, REST, Filling, "WaitingForNode", EMPTY_ZONE;                     \
+      o->agents.on_fill_node = false; o->agents.fill_node_gone = true)                     \
+    X(empty_zone_of_clone, bound, REST, Filling, "WaitingForNode", EMPTY_ZONE;             \
+      o->hidden.route.writer = DC_WRITER_DRIVER; o->attachment.awaits_copy = true)         \
+    X(many_lost, resolve, REST, Pending, "TooManyVolumes", o->restarts = 10;               \
+      o->now_ms = 3599999)                                                                 \
+    X(many_lost_an_hour_ago, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",   \
+      o->restarts = 10;                                                                    \
+      o->now_ms = 3600000)                                                                 \
+    X(queued, fill, REST, Filling, "WaitingForSlot",                                       \
+      o->attachment.needed = o->attachment.is_queued = true)                               \
+    X(queued_worker, worker, REST, Filling, "WaitingForSlot",                              \
+      o->worker.state = DC_WORKER_NONE;                                                    \
+      o->attachment.is_queued = true)                                                      \
+    X(late_device, failed, REST, Filling, "SourceUnreachable", NO_DEVICE; o->idle = 6)     \
+    X(missing_device, failed, DELETE_HIDDEN_CLAIM, Pending, "DirectModeFailed", NO_DEVICE; \
+      o->idle = 7)
 
 CASES(PLAN_CHANGE)
 

@@ -50,7 +50,7 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
       o->fill.refused_by = "csi.example"; o->class.direct = false)                             \
     X(refused_attached, attached, DETACH, Pending, "DirectModeFailed",                         \
       o->fill.state = DC_FILL_FAILED;                                                          \
-      o->fill.refused_by = "csi.example"; o->worker.possible = true; o->idle = 2)              \
+      o->fill.refused_by = "csi.example"; o->worker.possible = true; o->idle = 7)              \
     X(refused_listed, failed, REST, Filling, "SourceUnreachable", o->worker.possible = true;   \
       o->fill.refused_by = "csi.example"; o->class.listed = true; o->idle = 2)                 \
     X(refused_no_pods, failed, REST, Filling, "SourceUnreachable",                             \
