@@ -38,10 +38,10 @@ rules:
     resources: [storageclasses, csidrivers, csinodes]
     verbs: [list, watch]
   # Attach a volume to the node that fills it, if its driver needs that, and detach it. An attached volume
-  # must not change hands; get: read this right before the rebind.
+  # must not change hands; get: read this right before the rebind; patch: leave it attached for a waiting pod.
   - apiGroups: [storage.k8s.io]
     resources: [volumeattachments]
-    verbs: [get, list, watch, create, delete]
+    verbs: [get, list, watch, create, patch, delete]
   # Which nodes can reach a volume (labels), and whether a node is gone for good.
   - apiGroups: [""]
     resources: [nodes]

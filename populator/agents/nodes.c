@@ -196,10 +196,16 @@ static void add_volume_key(const json_t *attachment, struct dc_keys *ret)
         dc_keys_add(ret, NULL, dc_json_str(attachment, "spec.source.persistentVolumeName"));
 }
 
-const char *dc_attached_to(struct dc_view *view, const char *volume)
+const json_t *dc_foreign_attachments(struct dc_view *view, const char *volume)
 {
     static const struct dc_index by_volume = {DC_KUBE_VOLUMEATTACHMENT, add_volume_key};
-    const json_t *attachment = json_array_get(dc_view_find(view, &by_volume, NULL, volume), 0);
+
+    return dc_view_find(view, &by_volume, NULL, volume);
+}
+
+const char *dc_attached_to(struct dc_view *view, const char *volume)
+{
+    const json_t *attachment = json_array_get(dc_foreign_attachments(view, volume), 0);
 
     return attachment ? dc_json_text_or_empty(attachment, "spec.nodeName") : NULL;
 }

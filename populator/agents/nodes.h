@@ -86,3 +86,5 @@ bool dc_volume_fits_node(const json_t *volume, const json_t *node);
 bool dc_attach_needed(struct dc_view *view, const json_t *volume);
 /* The node of a VolumeAttachment of it that is not ours; NULL: there is none. */
 const char *dc_attached_to(struct dc_view *view, const char *volume);
+/* All of those VolumeAttachments, as an array. */
+const json_t *dc_foreign_attachments(struct dc_view *view, const char *volume);

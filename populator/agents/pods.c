@@ -222,7 +222,7 @@ const json_t *dc_pod_writing_claim(struct dc_view *view, const char *ns, const c
     return find_pod(view, ns, claim, dc_pod_runs, "spec.written");
 }
 
-bool dc_pod_awaits_node(struct dc_view *view, const char *ns, const char *claim)
+const json_t *dc_pod_awaits_node(struct dc_view *view, const char *ns, const char *claim)
 {
     return find_pod(view, ns, claim, awaits_node, "spec.claims");
 }

@@ -51,8 +51,8 @@ const json_t *dc_pod_of_claim(struct dc_view *view, const char *ns, const char *
 /* The same, of pods that have not ended and can write to it. */
 const json_t *dc_pod_writing_claim(struct dc_view *view, const char *ns, const char *claim);
 
-/* Whether a pod that has no node yet names the claim. */
-bool dc_pod_awaits_node(struct dc_view *view, const char *ns, const char *claim);
+/* A pod that uses the claim and has no node yet, or NULL. */
+const json_t *dc_pod_awaits_node(struct dc_view *view, const char *ns, const char *claim);
 
 /* Events of the hidden namespace say why a volume or a pod waits. What the latest about an object says; "": there is none. */
 const char *dc_latest_problem(struct dc_view *view, const json_t *object);

@@ -303,6 +303,24 @@ static void detach_volume(struct dc_action_run *run)
     dc_delete(run->out, DC_KUBE_VOLUMEATTACHMENT, run->s->attachment);
 }
 
+/* external-attacher 4 detaches only for an object that has its finalizer: csi_handler.go, syncDetach. */
+static void hand_over_attachment(struct dc_action_run *run)
+{
+    const json_t *ours = run->s->attachment;
+    /* Holds no data: a VolumeAttachment. The version shows that it still has no finalizer. */
+    const struct dc_kube_request deletion = {.verb = DC_KUBE_DELETE,
+                                             .ref = dc_ref_of(DC_KUBE_VOLUMEATTACHMENT, ours),
+                                             .uid = dc_uid(ours),
+                                             .resource_version =
+                                                 dc_json_str(ours, "metadata.resourceVersion")};
+
+    if (json_array_size(dc_json_at(ours, "metadata.finalizers")) > 0)
+        dc_merge(run->out, DC_KUBE_VOLUMEATTACHMENT, ours,
+                 json_pack("{s{sn}}", "metadata", "finalizers"));
+    else
+        dc_add_request(run->out, &deletion, NULL);
+}
+
 static void clone_device(struct dc_action_run *run)
 {
     const struct dc_device_clone_spec spec = dc_device_clone_of_copy(run->view, run->s);
@@ -426,6 +444,7 @@ static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
     [DC_ACT_CANCEL_FILL] = dc_run_cancel_fill,
     [DC_ACT_DELETE_WORKER] = delete_worker,
     [DC_ACT_DETACH] = detach_volume,
+    [DC_ACT_HAND_OVER_ATTACHMENT] = hand_over_attachment,
     [DC_ACT_RECLAIM_DELETE] = allow_volume_deletion,
     [DC_ACT_RECLAIM_RETAIN] = keep_volume,
     [DC_ACT_DELETE_HIDDEN_CLAIM] = delete_hidden_claim,

@@ -3,7 +3,8 @@
  * claims/rebind.c - gives the volume to the claim, after a last look at the API server itself.
  *
  * The caches may be behind. The claim must still be this one, not going and not bound to another volume, and our
- * VolumeAttachment and worker pod must be gone. The source, the claim or snapshot that a Clone names, and the grant for that
+ * worker pod must be gone, as must a VolumeAttachment that is not kept for a pod.
+ * The source, the claim or snapshot that a Clone names, and the grant for that
  * must be those that the plan has compared with what was copied.
  *
  * The volume need not be read: the patch holds only for the version that the plan has seen, and while it is the hidden
@@ -53,6 +54,9 @@ static void list_checks(const struct dc_action_run *run, struct checks *c)
             {DC_KUBE_POD, run->view->config->volumes_ns,
              shared[0] ? shared : dc_hidden_claim_name(o->claim.uid, c->pod), NULL},
             NULL};
+    else if (s->attachment)
+        c->all[c->n++] = (struct check){
+            IS_UNCHANGED, dc_ref_of(DC_KUBE_VOLUMEATTACHMENT, s->attachment), s->attachment};
     else if (o->attachment.needed)
         c->all[c->n++] = (struct check){
             IS_GONE,

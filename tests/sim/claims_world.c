@@ -119,6 +119,8 @@ void await_filled(const json_t *claim, const char *content)
 
 /* --- The attacher: external-attacher 4, pkg/controller/csi_handler.go --- */
 
+struct attacher_state attacher_state;
+
 static void attach_volume(const json_t *attachment)
 {
     const char *name = dc_json_str(attachment, "spec.source.persistentVolumeName");
@@ -130,17 +132,39 @@ static void attach_volume(const json_t *attachment)
 static void attach_all(void)
 {
     sim_each (attachment, DC_KUBE_VOLUMEATTACHMENT, NULL) {
-        if (dc_json_is_deleting(attachment) ||
-            !sim_has_finalizer(attachment, ATTACHER_FINALIZER))
-            sim_set_finalizer(attachment, ATTACHER_FINALIZER, !dc_json_is_deleting(attachment));
-        else if (!dc_json_bool(attachment, "status.attached"))
+        const bool is_held = sim_has_finalizer(attachment, ATTACHER_FINALIZER);
+
+        if (dc_json_is_deleting(attachment)) {
+            attacher_state.detaches += is_held;
+            sim_set_finalizer(attachment, ATTACHER_FINALIZER, false);
+        } else if (dc_json_bool(attachment, "status.attached")) {
+            continue;
+        } else if (is_held) {
             attach_volume(attachment);
+        } else {
+            sim_set_finalizer(attachment, ATTACHER_FINALIZER, true);
+        }
     }
 }
 
-const struct sim_neighbour attacher = {.name = "attacher", .act = attach_all};
+static void reset_attacher(void)
+{
+    attacher_state = (struct attacher_state){0};
+}
+
+const struct sim_neighbour attacher = {
+    .name = "attacher", .act = attach_all, .begin = reset_attacher};
 
 /* --- Invariants --- */
+
+static bool is_awaited_by_pod(const json_t *volume)
+{
+    sim_each (pod, DC_KUBE_POD, dc_json_str(volume, "spec.claimRef.namespace"))
+        if (dc_json_find(dc_json_at(pod, "spec.volumes"), "persistentVolumeClaim.claimName",
+                         dc_json_str(volume, "spec.claimRef.name")))
+            return true;
+    return false;
+}
 
 static void check_rebind(const json_t *before, const json_t *volume)
 {
@@ -152,9 +176,10 @@ static void check_rebind(const json_t *before, const json_t *volume)
     sim_require(!sim_is_being_written(dc_json_str(volume, "spec.csi.volumeHandle")),
                 "I2: %s is given away while it is written", sim_name(volume));
     sim_each (attachment, DC_KUBE_VOLUMEATTACHMENT, NULL)
-        sim_require(
-            !dc_json_text_is(attachment, "spec.source.persistentVolumeName", sim_name(volume)),
-            "I4: %s is still attached", sim_name(volume));
+        sim_require(!dc_json_text_is(attachment, "spec.source.persistentVolumeName",
+                                     sim_name(volume)) ||
+                        (is_awaited_by_pod(volume) && !dc_json_is_deleting(attachment)),
+                    "I4: %s is still attached", sim_name(volume));
     sim_each (pod, DC_KUBE_POD, HIDDEN)
         sim_require(!dc_json_find(dc_json_at(pod, "spec.volumes"),
                                   "persistentVolumeClaim.claimName", hidden),

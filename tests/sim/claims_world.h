@@ -34,6 +34,9 @@ void await_filled(const json_t *claim, const char *content);
 
 /* Attaches at once what is asked for, and holds an attachment until it is detached. */
 extern const struct sim_neighbour attacher;
+extern struct attacher_state {
+    unsigned detaches;
+} attacher_state;
 /* I1, I3 and I4, after each change. The agent checks I2. */
 void check_invariants(const struct sim_change *change);
 

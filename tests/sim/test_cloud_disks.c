@@ -155,6 +155,44 @@ static void leave_slots_beside_workers(void)
     leave_slots_for_pods();
 }
 
+static const json_t *populate_for_pod(void)
+{
+    require_attachments();
+    const json_t *claim = create_claim("disk", create_import("image", URL), LATE);
+
+    create_user("user", claim, "node-1");
+    sim_await(is_bound(claim));
+    return claim;
+}
+
+static void pass_attachment_to_pod(void)
+{
+    const json_t *claim = populate_for_pod();
+    const unsigned detaches = attacher_state.detaches;
+
+    /* As kube-controller-manager does. */
+    const json_t *theirs = sim_create(
+        "{kind: VolumeAttachment, metadata: {name: csi-1}, spec: {attacher: " SIM_DRIVER
+        ", nodeName: node-1, source: {persistentVolumeName: %s}}}",
+        sim_name(volume_of(claim)));
+
+    await_filled(claim, URL);
+    assert_int_equal(sim_count(DC_KUBE_VOLUMEATTACHMENT, NULL), 1);
+    assert_int_equal(attacher_state.detaches, detaches);
+    sim_require_if_calm(detaches == 0);
+    sim_delete(theirs);
+}
+
+static void detach_if_pod_leaves(void)
+{
+    const json_t *claim = populate_for_pod();
+
+    sim_delete(sim_get(DC_KUBE_POD, "app", "user"));
+    await_filled(claim, URL);
+    assert_int_equal(sim_count(DC_KUBE_VOLUMEATTACHMENT, NULL), 0);
+    assert_int_equal(attacher_state.detaches, 1);
+}
+
 /* --- The scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -181,6 +219,8 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(copy_across_zones, with_pods, 3), .certificates = true},
     {SCENARIO(leave_slots_for_pods, with_agents, 3), .certificates = true},
     {SCENARIO(leave_slots_beside_workers, with_pods, 3), .certificates = true},
+    {SCENARIO(pass_attachment_to_pod, with_agents, 12)},
+    {SCENARIO(detach_if_pod_leaves, with_agents, 4)},
 };
 
 SIM_MAIN(scenarios)

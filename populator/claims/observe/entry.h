@@ -233,6 +233,7 @@ struct dc_entry {
     uint64_t settle_ms;   /* since when success waits to be shown; 0: it does not */
     uint64_t yield_ms;    /* since when it waits for a burst to end; 0: it does not */
     uint64_t deleting_ms; /* since when the claim is seen to be deleting; 0: it is not */
+    uint64_t offered_ms;  /* since when our attachment waits to be taken over, or 0 */
     struct dc_stall stall;
     uint64_t holds_node_ms; /* since when its selected node waits for the volume, or 0 */
     bool awaits_zone;       /* its volume needs a node in an empty zone */

@@ -24,6 +24,7 @@
 #include "observe/fillers.h"
 #include "observe/route_record.h"
 #include "observe/slots.h"
+#include "observe/successor.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/private_storage.h"
@@ -626,6 +627,7 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     dc_observe_worker(view, e, ret);
     dc_observe_nodes(view, e, ret);
     dc_observe_slots(view, ret);
+    dc_observe_successor(view, e, ret);
     dc_observe_spares(view, e, ret);
     observe_findings(view, e, ret);
     if (o->hidden.uid[0])

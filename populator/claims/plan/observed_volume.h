@@ -44,12 +44,23 @@ struct dc_obs_returned {
     uint64_t unheld_ms; /* since when no hidden claim names it; 0: one does */
 };
 
+/* Kubernetes' own VolumeAttachment of the volume, on the same node as ours. */
+enum dc_successor {
+    DC_SUCCESSOR_NONE,
+    DC_SUCCESSOR_PENDING,
+    DC_SUCCESSOR_FAILING,
+    DC_SUCCESSOR_ATTACHED
+};
+
 /* Our VolumeAttachment of the volume. */
 struct dc_obs_attachment {
     bool needed; /* by the volume's driver, before a node can use the volume */
     bool later;  /* ... but not before somebody sends what the volume is to be filled with */
     bool awaits_copy; /* It succeeds only when the driver's restore or clone is complete. */
     bool is_queued;   /* Other fills hold all the attach slots that Decant may use. */
+    bool pod_is_due;  /* A pod of the PVC is on that node, or is about to be bound to it. */
+    enum dc_successor successor;
+    uint64_t offered_ms; /* Since when the volume has belonged to the PVC. */
     bool exists, deleting, attached;
     const char *node;
     const char *error; /* of the last try to attach, or to detach; "": none */

@@ -51,6 +51,7 @@
     X(CANCEL_FILL, "have the agent on node stop and let go of the volume")                    \
     X(DELETE_WORKER, "delete the pod that fills the volume, and one that exports for it")     \
     X(DETACH, "delete our VolumeAttachment of the volume")                                    \
+    X(HAND_OVER_ATTACHMENT, "remove our VolumeAttachment, and leave the volume attached")     \
     X(RECLAIM_DELETE, "the volume's reclaim policy to Delete: it dies with the hidden claim") \
     X(RECLAIM_RETAIN, "keep the volume, and record why")                                      \
     X(DELETE_HIDDEN_CLAIM, "delete the hidden claim")                                         \

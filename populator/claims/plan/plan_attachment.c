@@ -4,11 +4,16 @@
  *
  * It is created once node and generation are on the temporary PVC. Deleting it detaches the disk
  * whoever else has attached it to that node, so it is gone before the volume changes hands.
+ *
+ * The exception is a pod that is about to start on the same node. Kubernetes then finds the disk
+ * attached, and our object is removed without a detach.
  */
 #include "plan/steps.h"
 
 /* Nothing announces that a reservation has ended. */
 #define QUEUE_POLL_MS 1000u
+/* How long our attachment waits for Kubernetes to take it over. */
+#define TAKEOVER_MS 60000u
 
 /*
  * Fills take at most half of the slots and leave one free, but one fill can always proceed. For a
@@ -66,12 +71,32 @@ bool plan_attach(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_ATTACH);
 }
 
+/* A ReadOnlyMany volume has to be attached again in that mode. */
+bool plan_keeps_attachment(const struct dc_observed *o)
+{
+    return o->attachment.pod_is_due && !o->attachment.deleting && !o->claim.read_only &&
+           (o->origin.granted || !o->origin.clone);
+}
+
+static bool hand_over(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_attachment *t = &o->attachment;
+
+    if (t->successor == DC_SUCCESSOR_ATTACHED)
+        return plan_do(a, DC_ACT_HAND_OVER_ATTACHMENT);
+    if (t->successor == DC_SUCCESSOR_PENDING)
+        return plan_do(a, DC_ACT_REST);
+    return t->pod_is_due && plan_must_wait(o, t->offered_ms, TAKEOVER_MS, a);
+}
+
 bool plan_detach(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_attachment *t = &o->attachment;
 
     if (!t->exists)
         return false;
+    if (plan_same(o->volume.claim_uid, o->claim.uid) && hand_over(o, a))
+        return true;
     if (t->deleting) {
         if (plan_set(t->error))
             plan_report(a, a->report.phase, DC_EVENT_WARNING, "DetachFailed",
@@ -80,7 +105,5 @@ bool plan_detach(const struct dc_observed *o, struct dc_action *a)
                         t->node, t->error);
         return plan_do(a, DC_ACT_REST);
     }
-    if (o->volume.attached && plan_same(o->volume.claim_uid, o->claim.uid))
-        return plan_do(a, DC_ACT_REST); /* The claim's pod has it: ours would take it away */
     return plan_do(a, DC_ACT_DETACH);
 }

@@ -111,7 +111,7 @@ static bool rebind_volume(const struct dc_observed *o, struct dc_action *a)
     }
     /* Of a worker's kubelet: it may stay for the next pod, as between any two pods of a claim. */
     bool others = o->volume.attached && !dc_writer_is_pod(o->hidden.route.writer);
-    if (o->attachment.exists || others) {
+    if ((o->attachment.exists && !plan_keeps_attachment(o)) || others) {
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "WaitingForDetach",
                     "filled; waiting until the VolumeAttachment of volume %s is gone", volume);
         return plan_detach(o, a) || plan_do(a, DC_ACT_REST);

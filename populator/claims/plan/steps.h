@@ -100,6 +100,8 @@ bool plan_attach(const struct dc_observed *o, struct dc_action *a);
 /* Our VolumeAttachment is there: delete it, or wait. False: it is gone. Keeps a->report mostly. */
 bool plan_detach(const struct dc_observed *o, struct dc_action *a);
 
+/* Whether our attachment stays through the rebind, for the PVC's pod. */
+bool plan_keeps_attachment(const struct dc_observed *o);
 /* The worker pod is there: delete it, or wait. False: it is gone. Keeps a->report mostly. */
 bool plan_drop_worker(const struct dc_observed *o, struct dc_action *a);
 

@@ -5,6 +5,8 @@
 #define EMPTY_ZONE (o->agents.zone_is_empty = true, o->agents.fit_node = "")
 #define NO_DEVICE \
     (o->fill.refused_by = "csi.example", o->attachment.needed = o->worker.possible = true)
+#define POD_DUE \
+    (o->attachment.exists = o->attachment.pod_is_due = true, o->attachment.offered_ms = AT_MS)
 
 #define CASES(X)                                                                           \
     X(empty_zone, bound, REST, Filling, "WaitingForNode", EMPTY_ZONE)                      \
@@ -24,7 +26,24 @@
       o->attachment.is_queued = true)                                                      \
     X(late_device, failed, REST, Filling, "SourceUnreachable", NO_DEVICE; o->idle = 6)     \
     X(missing_device, failed, DELETE_HIDDEN_CLAIM, Pending, "DirectModeFailed", NO_DEVICE; \
-      o->idle = 7)
+      o->idle = 7)                                                                         \
+    X(kept_for_pod, populated, REBIND, Rebinding, "Rebinding", POD_DUE)                    \
+    X(pod_too_late, populated, REST, Rebinding, "WaitingForDetach", POD_DUE;               \
+      o->attachment.deleting = true)                                                       \
+    X(read_only_pod, populated, DETACH, Rebinding, "WaitingForDetach", POD_DUE;            \
+      o->claim.read_only = true)                                                           \
+    X(pod_of_clone, populated, REBIND, Rebinding, "Rebinding", POD_DUE;                    \
+      o->origin.clone = o->origin.covered = o->origin.granted = true)                      \
+    X(pod_without_grant, populated, DETACH, Rebinding, "WaitingForDetach", POD_DUE;        \
+      o->origin.clone = o->origin.covered = true)                                          \
+    X(offered, done, REST, Succeeded, "Populated", POD_DUE)                                \
+    X(not_taken, done, DETACH, Succeeded, "Populated", POD_DUE; o->now_ms += 60000)        \
+    X(slowly_taken, done, REST, Succeeded, "Populated", POD_DUE; o->now_ms += 60000;       \
+      o->attachment.successor = DC_SUCCESSOR_PENDING)                                      \
+    X(in_the_way, done, DETACH, Succeeded, "Populated", POD_DUE; o->now_ms += 60000;       \
+      o->attachment.successor = DC_SUCCESSOR_FAILING)                                      \
+    X(taken, done, HAND_OVER_ATTACHMENT, Succeeded, "Populated", POD_DUE;                  \
+      o->attachment.successor = DC_SUCCESSOR_ATTACHED)
 
 CASES(PLAN_CHANGE)
 

@@ -59,8 +59,8 @@
     X(done_late_attachment, done, DETACH, Succeeded, "Populated", o->attachment.exists = true) \
     X(clean_late_attachment, done, DETACH, NONE, "", o->attachment.exists = true;              \
       o->hidden.exists = o->hidden.ours = false; o->claim.finalizer = false)                   \
-    X(clean_late_in_use, done, REST, NONE, "",                                                 \
-      o->attachment.exists = o->volume.attached = true;                                        \
+    X(clean_late_in_use, done, REST, NONE, "", o->attachment.exists = true;                    \
+      o->attachment.successor = DC_SUCCESSOR_PENDING;                                          \
       o->hidden.exists = o->hidden.ours = false; o->claim.finalizer = false)                   \
     X(clean_late_going, done, REST, NONE, "",                                                  \
       o->attachment.exists = o->attachment.deleting = true;                                    \
