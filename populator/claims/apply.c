@@ -321,6 +321,19 @@ static void hand_over_attachment(struct dc_action_run *run)
         dc_add_request(run->out, &deletion, NULL);
 }
 
+static void set_access_mode(struct dc_action_run *run)
+{
+    dc_merge(run->out, DC_KUBE_PV, run->s->volume,
+             json_pack("{s{sO}}", "spec", "accessModes",
+                       dc_json_at(run->s->claim, "spec.accessModes")));
+}
+
+static void record_access_mode(struct dc_action_run *run)
+{
+    dc_merge(run->out, DC_KUBE_PVC, run->s->hidden,
+             json_pack("{s{s{ss}}}", "metadata", "annotations", DC_NOTE_MODE_TESTED, "true"));
+}
+
 static void clone_device(struct dc_action_run *run)
 {
     const struct dc_device_clone_spec spec = dc_device_clone_of_copy(run->view, run->s);
@@ -445,6 +458,8 @@ static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
     [DC_ACT_DELETE_WORKER] = delete_worker,
     [DC_ACT_DETACH] = detach_volume,
     [DC_ACT_HAND_OVER_ATTACHMENT] = hand_over_attachment,
+    [DC_ACT_SET_ACCESS_MODE] = set_access_mode,
+    [DC_ACT_RECORD_ACCESS_MODE] = record_access_mode,
     [DC_ACT_RECLAIM_DELETE] = allow_volume_deletion,
     [DC_ACT_RECLAIM_RETAIN] = keep_volume,
     [DC_ACT_DELETE_HIDDEN_CLAIM] = delete_hidden_claim,

@@ -193,6 +193,32 @@ static void detach_if_pod_leaves(void)
     assert_int_equal(attacher_state.detaches, 1);
 }
 
+#define READ_ONLY "accessModes: [ReadOnlyMany]"
+
+static void check_read_only_mode(void)
+{
+    const json_t *import = create_import("image", URL);
+
+    create_zones(DC_NOTE_ACCESS_MODES ": ReadWriteOnce");
+    const json_t *refused = create_claim("known", import, IN_A ", " READ_ONLY);
+
+    sim_await(is_waiting_for(refused, "AccessModeUnsupported"));
+    assert_int_equal(sim_count(DC_KUBE_PV, NULL), 0);
+    await_filled(create_claim("works", import, READ_ONLY), URL);
+
+    attacher_state.refuses_read_only = true;
+    refused = create_claim("tried", import, READ_ONLY);
+    sim_await(is_waiting_for(refused, "AccessModeUnsupported"));
+    sim_await(sim_count(DC_KUBE_VOLUMEATTACHMENT, NULL) == 0);
+    sim_settle();
+    assert_false(is_bound(refused));
+}
+
+static void check_read_only_mode_after_worker(void)
+{
+    check_read_only_mode();
+}
+
 /* --- The scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -221,6 +247,8 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(leave_slots_beside_workers, with_pods, 3), .certificates = true},
     {SCENARIO(pass_attachment_to_pod, with_agents, 12)},
     {SCENARIO(detach_if_pod_leaves, with_agents, 4)},
+    {SCENARIO(check_read_only_mode, with_agents, 6)},
+    {SCENARIO(check_read_only_mode_after_worker, with_pods, 3), .certificates = true},
 };
 
 SIM_MAIN(scenarios)

@@ -205,7 +205,7 @@ static const char *fit_node(struct dc_view *view, const struct dc_observation *s
         .bundle = s->bundle,
         .other = other,
         .attaches = attaches,
-        .agentless = p->route.writer == DC_WRITER_DRIVER,
+        .agentless = p->route.writer == DC_WRITER_DRIVER || p->populated[0],
         .after = "",
         .spread = s->observed.claim.uid,
     };

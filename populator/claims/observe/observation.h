@@ -21,6 +21,9 @@
 #include "runtime/process/runtime.h"
 #include "runtime/storage/storage_class.h"
 
+/* On a temporary PVC: the driver has attached its volume as ReadOnlyMany. */
+#define DC_NOTE_MODE_TESTED DC_PREFIX "access-mode-tested"
+
 /*
  * Classes of a cluster that may be refusing agents at a time; a further one takes the place of
  * the oldest.

@@ -109,6 +109,18 @@ static bool needs_unique_name(struct dc_view *view, const struct dc_entry *e,
            json_array_size(dc_find_earlier_volumes(view, e->uid)) > 0;
 }
 
+/* The provisioner checks every other mode, because the temporary PVC requests it. */
+static void observe_read_only(const struct dc_observation *s, struct dc_obs_class *ret)
+{
+    const struct dc_storage_traits traits = dc_class_traits(s->class);
+    const unsigned modes =
+        s->observed.claim.block ? traits.block_modes : traits.filesystem_modes;
+
+    if (!(modes & DC_ROX) && !dc_is_read_only(s->hidden) &&
+        !dc_json_annotation(s->hidden, DC_NOTE_MODE_TESTED))
+        ret->read_only = modes ? DC_READ_ONLY_REFUSED : DC_READ_ONLY_UNTESTED;
+}
+
 static void observe_class(struct dc_view *view, const struct dc_entry *e,
                           struct dc_observation *s, struct dc_obs_class *ret)
 {
@@ -134,6 +146,8 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
         .secret = s->secret,
         .shared = s->shared,
     };
+    if (s->observed.claim.read_only)
+        observe_read_only(s, ret);
     if (ret->is_static && !s->hidden)
         ret->marked = dc_marked_volume_find(view, dc_name(class), s->claim);
     ret->needs_unique_name = !s->hidden && needs_unique_name(view, e, s);
@@ -258,6 +272,7 @@ static void observe_volume(struct dc_view *view, const char *ns, const struct dc
         .foreign = dc_volume_is_foreign(v, s->hidden),
         .returned = dc_volume_is_returned(v, ns, &of),
         .attached = asked && dc_attached_to(view, dc_json_text_or_empty(v, "metadata.name")),
+        .read_only = dc_is_read_only(v),
         .populated = is_filled_for(v, s->claim),
         .block = dc_json_text_is(v, "spec.volumeMode", "Block"),
         .attributes = dc_json_text_or_empty(v, "spec.volumeAttributesClassName"),

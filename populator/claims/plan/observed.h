@@ -51,6 +51,8 @@ struct dc_obs_class {
     bool needs_unique_name;
     /* The StorageClass gives each namespace its own directory. */
     bool directory_per_namespace;
+    /* Whether the driver accepts ReadOnlyMany. Only set for a PVC that has no other mode. */
+    enum { DC_READ_ONLY_WORKS, DC_READ_ONLY_UNTESTED, DC_READ_ONLY_REFUSED } read_only;
     enum dc_storage storage;
     const char *provisioner;
     const char *secret;    /* The parameter that selects a Secret by the PVC's name, or "". */

@@ -28,7 +28,7 @@ struct dc_obs_volume {
     bool returned;  /* ... and is not the hidden claim's any more */
     bool attached;  /* a VolumeAttachment that is not ours names it */
     bool populated; /* carries our mark: it was filled by us */
-    bool block;
+    bool block, read_only;
     const char *attributes; /* volumeAttributesClassName */
     const char *claim_uid;  /* claimRef */
     uint64_t capacity_bytes;

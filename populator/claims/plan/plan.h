@@ -52,6 +52,8 @@
     X(DELETE_WORKER, "delete the pod that fills the volume, and one that exports for it")     \
     X(DETACH, "delete our VolumeAttachment of the volume")                                    \
     X(HAND_OVER_ATTACHMENT, "remove our VolumeAttachment, and leave the volume attached")     \
+    X(SET_ACCESS_MODE, "give the populated volume the PVC's access mode")                     \
+    X(RECORD_ACCESS_MODE, "note on the temporary PVC that the driver accepts that mode")      \
     X(RECLAIM_DELETE, "the volume's reclaim policy to Delete: it dies with the hidden claim") \
     X(RECLAIM_RETAIN, "keep the volume, and record why")                                      \
     X(DELETE_HIDDEN_CLAIM, "delete the hidden claim")                                         \

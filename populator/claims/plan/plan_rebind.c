@@ -109,8 +109,12 @@ static bool rebind_volume(const struct dc_observed *o, struct dc_action *a)
                     "filled; waiting until the pod that filled volume %s is gone", volume);
         return plan_drop_worker(o, a);
     }
-    /* Of a worker's kubelet: it may stay for the next pod, as between any two pods of a claim. */
-    bool others = o->volume.attached && !dc_writer_is_pod(o->hidden.route.writer);
+    /* A worker's attachment may stay for the next pod, unless that needs another access mode. */
+    const bool others =
+        o->volume.attached && (o->claim.read_only || !dc_writer_is_pod(o->hidden.route.writer));
+
+    if (!others && plan_test_access_mode(o, a))
+        return true;
     if ((o->attachment.exists && !plan_keeps_attachment(o)) || others) {
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "WaitingForDetach",
                     "filled; waiting until the VolumeAttachment of volume %s is gone", volume);
@@ -138,7 +142,7 @@ bool plan_rebind(const struct dc_observed *o, struct dc_action *a)
                     p->volume_name);
         return plan_do(a, DC_ACT_REST);
     }
-    if (!plan_set(p->populated) || v->deleting || v->foreign)
+    if (!plan_set(p->populated) || plan_set(p->failed_reason) || v->deleting || v->foreign)
         return false;
     if (plan_same(v->claim_uid, p->uid))
         return rebind_volume(o, a);

@@ -77,7 +77,7 @@ static bool lacks_writer(const struct dc_observed *o, struct dc_action *a)
 
 bool plan_refuse_route(const struct dc_observed *o, struct dc_action *a)
 {
-    return refuse_class(o, a) || lacks_writer(o, a);
+    return refuse_class(o, a) || plan_refuse_access_mode(o, a) || lacks_writer(o, a);
 }
 
 const char *plan_why_no_agent_copies(const struct dc_observed *o)

@@ -97,6 +97,10 @@ bool plan_cancel_fill(const struct dc_observed *o, struct dc_action *a);
 
 /* The volume has to be attached first: do it, or wait. False: it is, or need not be. */
 bool plan_attach(const struct dc_observed *o, struct dc_action *a);
+/* The same on any node, only to see that it works. */
+plan_step plan_attach_anywhere;
+/* For a ReadOnlyMany PVC: before there is a volume, and after it is populated. */
+plan_step plan_refuse_access_mode, plan_test_access_mode;
 /* Our VolumeAttachment is there: delete it, or wait. False: it is gone. Keeps a->report mostly. */
 bool plan_detach(const struct dc_observed *o, struct dc_action *a);
 

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * plan/plan_access_mode.c - keeps a PVC from being bound with a mode that its driver refuses.
+ *
+ * A ReadOnlyMany volume is provisioned as ReadWriteOnce so that it can be written, and the
+ * provisioner never sees the final mode. If the traits do not tell, a trial attachment does.
+ */
+#include "plan/steps.h"
+
+static void report_unsupported(const struct dc_observed *o, struct dc_action *a)
+{
+    plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "AccessModeUnsupported",
+                "StorageClass %s does not support ReadOnlyMany, so no pod could use this PVC. "
+                "Recreate the PVC with ReadWriteOnce",
+                o->claim.class_name);
+}
+
+bool plan_refuse_access_mode(const struct dc_observed *o, struct dc_action *a)
+{
+    if (o->class.read_only != DC_READ_ONLY_REFUSED)
+        return false;
+    report_unsupported(o, a);
+    return plan_do(a, DC_ACT_REST);
+}
+
+bool plan_test_access_mode(const struct dc_observed *o, struct dc_action *a)
+{
+    if (o->class.read_only == DC_READ_ONLY_WORKS || !o->attachment.needed)
+        return false;
+    plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Rebinding",
+                "testing whether PV %s can be attached as ReadOnlyMany", o->hidden.volume_name);
+    if (!o->volume.read_only)
+        return plan_detach(o, a) || plan_do(a, DC_ACT_SET_ACCESS_MODE);
+    /* external-attacher records the driver's gRPC status as text. */
+    if (strstr(o->attachment.error, "code = InvalidArgument")) {
+        report_unsupported(o, a);
+        return plan_do(a, DC_ACT_RECORD_FAILED);
+    }
+    return plan_attach_anywhere(o, a) || plan_do(a, DC_ACT_RECORD_ACCESS_MODE);
+}
