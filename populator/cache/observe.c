@@ -118,7 +118,8 @@ static bool is_being_cloned(struct dc_view *view, const json_t *claim)
     size_t i;
 
     json_array_foreach (snapshots, i, snapshot)
-        if (dc_clock_parse(dc_json_text_or_empty(snapshot, "metadata.creationTimestamp"),
+        if (!dc_json_bool(snapshot, "status.readyToUse") &&
+            dc_clock_parse(dc_json_text_or_empty(snapshot, "metadata.creationTimestamp"),
                            &created_ms) &&
             view->wall_ms - created_ms < SNAPSHOT_MS)
             return true;

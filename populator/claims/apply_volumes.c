@@ -194,23 +194,26 @@ void dc_run_share_snapshot(struct dc_action_run *run)
     const struct dc_obs_origin *o = &s->observed.origin;
     const json_t *first = s->snapshot ? s->snapshot : s->content;
     struct dc_entry *e = run->entry;
+    const bool is_of_cache = dc_is_cache_snapshot(e->snapshot.name);
     char name[DC_SHARED_SNAPSHOT_NAME_SIZE];
     struct dc_err *err = &run->out->failure;
     json_t *object = NULL;
 
     if (s->snapshot && s->content) /* one of them is going */
         return;
-    if (!first && !dc_shared_snapshot_is_named(e->snapshot.name, o->uid))
+    if (!first && !is_of_cache && !dc_shared_snapshot_is_named(e->snapshot.name, o->uid))
         dc_entry_take_snapshot(e, dc_shared_snapshot_name(e->uid, o->uid, name));
     e->snapshot.watched = e->snapshot.watched || !first;
-    dc_autofree char *members = first ? NULL : gather_members(run);
+    dc_autofree char *members = first || is_of_cache ? NULL : gather_members(run);
     const char *class = o->snapshot
                             ? dc_json_str(s->origin_volume, "spec.volumeSnapshotClassName")
                             : o->snapshot_class;
     const struct dc_shared_snapshot_spec spec = {
         .volumes_ns = run->view->config->volumes_ns,
         .name = e->snapshot.name,
-        .members = first ? dc_json_annotation(first, DC_NOTE_FOR) : members,
+        .members = is_of_cache ? ""
+                   : first     ? dc_json_annotation(first, DC_NOTE_FOR)
+                               : members,
         .origin = s->origin,
         .origin_volume = s->origin_volume,
         .class = dc_view_get(run->view, DC_KUBE_SNAPSHOTCLASS, NULL, class),
@@ -219,7 +222,7 @@ void dc_run_share_snapshot(struct dc_action_run *run)
     };
     bool content = !s->content && (o->snapshot || s->snapshot);
 
-    if (!first)
+    if (!first || is_of_cache)
         dc_note_asked_snapshot(e, s);
     if ((content ? dc_shared_snapshot_make_content(&spec, dc_uid(s->snapshot), &object, err)
                  : dc_shared_snapshot_make(&spec, &object, err)) == 0)

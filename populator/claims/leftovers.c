@@ -8,6 +8,7 @@
 #include "claims/proxies.h"
 #include "claims/used_spares.h"
 #include "decant/log.h"
+#include "observe/snapshot.h"
 
 #define LIST_MS   10000u
 #define CANCEL_MS 300000u /* a volume may take long to be taken off */
@@ -107,16 +108,24 @@ static void add_hidden_key(const json_t *volume, struct dc_keys *ret)
         dc_keys_add(ret, dc_json_str(claim, "namespace"), "");
 }
 
+static void add_cache_snapshot_key(const json_t *snapshot, struct dc_keys *ret)
+{
+    if (dc_is_cache_snapshot(dc_name(snapshot)))
+        dc_keys_add(ret, dc_namespace(snapshot), "");
+}
+
 /* Half-written and cached volumes count until their driver has deleted them: it may be uninstalled next. */
 static bool is_idle(struct dc_view *view)
 {
     static const struct dc_index half_written = {DC_KUBE_PV, add_hidden_key};
+    static const struct dc_index cache_snapshots = {DC_KUBE_SNAPSHOT, add_cache_snapshot_key};
     const struct dc_claims *c = view->context;
 
     return dc_work_stats(c->work, c->reconciler).entries == 0 &&
            dc_work_stats(c->work, &dc_proxy_reconciler).entries == 0 &&
            dc_work_stats(c->work, &dc_used_spare_reconciler).entries == 0 &&
            !dc_work_runtime(c->work)->unreleased &&
+           dc_view_count(view, &cache_snapshots, view->config->volumes_ns, "") == 0 &&
            dc_view_count(view, &half_written, view->config->volumes_ns, "") == 0;
 }
 

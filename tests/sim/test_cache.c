@@ -104,7 +104,7 @@ static void read_source_once(void)
     assert_true(sim_source(URL)->probes > probes);
     assert_fills(URL, 1);
     await_event(later, "FromCache");
-    sim_await(has_state(import, "Ready") && sim_count(DC_KUBE_SNAPSHOT, HIDDEN) == 0);
+    sim_await(has_state(import, "Ready") && sim_count(DC_KUBE_SNAPSHOT, HIDDEN) == 1);
     assert_int_equal(dc_json_int(sim_latest(import), "status.cache.bytes"), DC_GIB);
     assert_metric("decant_controller_cache_hits_total{kind=\"volume\"} 4");
     assert_metric("decant_controller_cache_volumes{kind=\"volume\"} 1");
@@ -215,6 +215,7 @@ static void ask_source_again(void)
 
     /* What the source has said does not outlast a wait. */
     sim_patch(import, "{spec: {cache: {spares: 0}}}");
+    sim_delete(sim_next(DC_KUBE_SNAPSHOT, HIDDEN, NULL));
     sim_settle();
     sim_pause(&sim_snapshotter, true);
     const json_t *slow = create_claim("slow", import, "");
@@ -299,7 +300,7 @@ static void share_among_datavolumes(void)
     assert_fills(URL, 1);
     sim_delete(volumes[0]);
     sim_settle();
-    assert_int_equal(sim_copies(URL), 2);
+    assert_int_equal(sim_copies(URL), 3); /* a PVC, the cached volume and its snapshot */
     sim_delete(volumes[1]);
     sim_await(sim_copies(URL) == 0);
 }
@@ -532,6 +533,7 @@ static void survive_unreadable_cache(void)
 {
     const json_t *import = prepare_cache(0, "");
 
+    sim_delete(sim_next(DC_KUBE_SNAPSHOT, HIDDEN, NULL));
     sim_set_content(find_cached("image"), NULL);
     const json_t *claim = create_claim("disk", import, "");
     sim_within(3 * SIM_MINUTE, is_bound(claim));

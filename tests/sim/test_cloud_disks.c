@@ -219,6 +219,32 @@ static void check_read_only_mode_after_worker(void)
     check_read_only_mode();
 }
 
+/* --- Snapshots and copies --- */
+
+static void share_snapshot_of_cache(void)
+{
+    const json_t *import = create_cached("app", "image", URL, 0);
+
+    create_zones(DC_NOTE_SNAPSHOTS_CROSS_ZONES ": 'true'");
+    const json_t *first = create_claim("first", import, IN_A);
+
+    await_filled(create_claim("second", import, IN_A), URL);
+    await_filled(first, URL);
+    sim_stop_controller();
+    sim_start_controller(NULL);
+    await_filled(create_claim("third", import, IN_A), URL);
+    sim_require_if_calm(sim_requests(DC_KUBE_CREATE, DC_KUBE_SNAPSHOT) == 1);
+
+    sim_delete(sim_next(DC_KUBE_SNAPSHOT, HIDDEN, NULL));
+    await_filled(create_claim("fourth", import, IN_A), URL);
+    sim_source(URL)->content = "v2";
+    sim_run_for(SIM_MINUTE);
+    await_filled(create_claim("fifth", import, IN_A), "v2");
+    assert_fills(URL, 2);
+    sim_delete(import);
+    sim_await(sim_count(DC_KUBE_SNAPSHOTCONTENT, NULL) == 0);
+}
+
 /* --- The scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -249,6 +275,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(detach_if_pod_leaves, with_agents, 4)},
     {SCENARIO(check_read_only_mode, with_agents, 6)},
     {SCENARIO(check_read_only_mode_after_worker, with_pods, 3), .certificates = true},
+    {SCENARIO(share_snapshot_of_cache, with_agents, 5)},
 };
 
 SIM_MAIN(scenarios)

@@ -71,6 +71,13 @@ const char *dc_shared_snapshot_name(const char *uid, const char *origin,
     return ret;
 }
 
+#define CACHE_PREFIX "cache-"
+
+bool dc_is_cache_snapshot(const char *name)
+{
+    return strncmp(name, CACHE_PREFIX, strlen(CACHE_PREFIX)) == 0;
+}
+
 bool dc_shared_snapshot_is_named(const char *name, const char *origin)
 {
     const char *end = strrchr(name, '-');
@@ -135,6 +142,10 @@ int dc_shared_snapshot_make(const struct dc_shared_snapshot_spec *spec, json_t *
     json_t *made =
         json_pack("{ss ss so so}", "apiVersion", CONTENT_VERSION, "kind", "VolumeSnapshot",
                   "metadata", make_metadata(spec, spec->volumes_ns, spec->name), "spec", body);
+    if (dc_is_cache_snapshot(spec->name) &&
+        !dc_json_append(json_object_get(made, "metadata"), "ownerReferences",
+                        dc_owner_ref(DC_KUBE_PVC, spec->origin, false)))
+        json_decref(dc_steal(made));
     if (!made)
         return dc_fail(err, DC_NO_MEMORY, 0, "VolumeSnapshot %s", spec->name);
     *ret = made;
@@ -479,6 +490,26 @@ void dc_note_asked_snapshot(const struct dc_entry *e, const struct dc_observatio
     asked->until_ms = s->observed.now_ms + SHARED_MS;
 }
 
+static bool is_asked_by_other(const struct dc_observation *s)
+{
+    const struct dc_asked_snapshot *asked = get_asked(s);
+
+    return s->observed.now_ms < asked->until_ms &&
+           strcmp(asked->origin, s->observed.origin.uid) == 0;
+}
+
+static void observe_cache_snapshot(struct dc_view *view, struct dc_entry *e,
+                                   struct dc_observation *s)
+{
+    char name[DC_SHARED_SNAPSHOT_NAME_SIZE];
+
+    (void)snprintf(name, sizeof name, CACHE_PREFIX "%.36s", s->observed.origin.uid);
+    dc_entry_take_snapshot(e, name);
+    observe_snapshot(view, e, s);
+    s->observed.shared_snapshot.shared = true;
+    s->observed.shared_snapshot.busy = is_asked_by_other(s);
+}
+
 void dc_observe_clone_snapshot(struct dc_view *view, struct dc_entry *e,
                                struct dc_observation *s)
 {
@@ -491,15 +522,18 @@ void dc_observe_clone_snapshot(struct dc_view *view, struct dc_entry *e,
     /* A claim is not reconciled before its requests are answered. */
     if (strcmp(asked->claim, e->uid) == 0)
         asked->until_ms = 0;
+    if (dc_is_cache_snapshot(e->snapshot.name))
+        dc_entry_take_snapshot(e, "");
     follow_snapshot(view, e, s);
     /* That one goes later, and the claim need not wait for it. */
     if (waits && h->other && (h->shared || h->taking || h->deleting)) {
         dc_entry_take_snapshot(e, find_snapshot(view, e->uid, o->uid));
         observe_snapshot(view, e, s);
     }
+    if (waits && s->cache.clone && o->exists && !h->exists)
+        observe_cache_snapshot(view, e, s);
     e->snapshot.seen = h->exists;
     e->snapshot.spoilt = h->spoilt;
     if (o->clone && !h->exists && !o->snapshot && !e->snapshot.name[0])
-        h->busy = is_busy(view, o->uid) ||
-                  (view->now_ms < asked->until_ms && strcmp(asked->origin, o->uid) == 0);
+        h->busy = is_busy(view, o->uid) || is_asked_by_other(s);
 }

@@ -10,6 +10,9 @@
  *                           namespace. csi-snapshotter takes the snapshot. The content is made second,
  *                           as its name has the UID of the other.
  * Both have our label, and say in an annotation which claim they are for.
+ *
+ * A cached volume never changes, so it has one snapshot for all PVCs. That snapshot is owned by the
+ * cached volume's PVC, and is deleted with it.
  */
 #pragma once
 #include "base/text/json.h"
@@ -26,6 +29,8 @@
 const char *dc_shared_snapshot_name(const char *uid, const char *origin,
                                     char ret[DC_SHARED_SNAPSHOT_NAME_SIZE]);
 
+/* Whether this is the name of a cached volume's snapshot. */
+bool dc_is_cache_snapshot(const char *name);
 /* Whether that is a name for one of this origin: another claim's turn may have made it. */
 bool dc_shared_snapshot_is_named(const char *name, const char *origin);
 
