@@ -75,6 +75,9 @@ spec:
       reason: Forbidden
     - expression: >-
         variables.isSecret || has(object.spec.csi) || oldObject != null || has(object.spec.nfs) ||
+        has(object.spec.awsElasticBlockStore) || has(object.spec.azureDisk) || has(object.spec.azureFile) ||
+        has(object.spec.cinder) || has(object.spec.gcePersistentDisk) || has(object.spec.portworxVolume) ||
+        has(object.spec.vsphereVolume) ||
         variables.path.matches("./[^/.][^/]*$") &&
         authorizer.group("populator.cdi.kubevirt.io").resource("hostdirectories").name(variables.directory).check("use").allowed()
       messageExpression: >-

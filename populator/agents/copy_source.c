@@ -105,9 +105,12 @@ static json_t *make_volume_name(const struct dc_second_volume_spec *spec)
 int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret,
                           struct dc_err *err)
 {
-    static const char *const same[] = {"capacity",     "csi",         "hostPath",
-                                       "local",        "nfs",         "volumeMode",
-                                       "mountOptions", "nodeAffinity"};
+    static const char *const same[] = {
+        "capacity", "volumeMode", "mountOptions", "nodeAffinity", "csi", "hostPath", "local",
+        "nfs",
+        /* In-tree types, which Kubernetes hands to CSI drivers. */
+        "awsElasticBlockStore", "azureDisk", "azureFile", "cinder", "gcePersistentDisk",
+        "portworxVolume", "vsphereVolume"};
     json_t *body = json_pack("{so ss s{ss ss ss ss}}", "accessModes", modes_of(spec->origin),
                              "persistentVolumeReclaimPolicy", "Retain", "claimRef",
                              "apiVersion", "v1", "kind", "PersistentVolumeClaim", "namespace",
@@ -117,8 +120,13 @@ int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret
     for (size_t i = 0; ok && i < sizeof same / sizeof *same; i++) {
         json_t *value = json_object_get(json_object_get(spec->origin, "spec"), same[i]);
 
-        ok = !value || json_object_set(body, same[i], value) == 0;
+        ok = !value || dc_json_put(body, same[i], json_deep_copy(value));
     }
+    /* The default is the namespace of the PVC, which here would be ours. */
+    if (ok && dc_json_at(body, "azureFile") && !dc_json_at(body, "azureFile.secretNamespace"))
+        ok = dc_json_put(
+            dc_json_at(body, "azureFile"), "secretNamespace",
+            json_string(dc_json_text_or_empty(spec->origin, "spec.claimRef.namespace")));
     json_t *made =
         json_pack("{ss ss s{so s{ss ss ss} s{ss}} so}", "apiVersion", "v1", "kind",
                   "PersistentVolume", "metadata", "name", make_volume_name(spec), "labels",

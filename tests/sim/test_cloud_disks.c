@@ -2,6 +2,7 @@
 /* sim/test_cloud_disks.c - disks that live in a zone, outlive their nodes and have to be attached. */
 #include <string.h>
 
+#include "agents/copy_source.h"
 #include "base/num.h"
 #include "cache/controller.h"
 #include "claims/controller.h"
@@ -245,6 +246,29 @@ static void share_snapshot_of_cache(void)
     sim_await(sim_count(DC_KUBE_SNAPSHOTCONTENT, NULL) == 0);
 }
 
+static void read_in_tree_disk(void)
+{
+    allow_worker_pods();
+    const json_t *own = sim_create(
+        "{kind: PersistentVolume, metadata: {name: gp2}, spec: {capacity: {storage: 1Gi}, "
+        "accessModes: [ReadWriteOnce], awsElasticBlockStore: {volumeID: vol-1}}}");
+
+    sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: app, name: data}, spec: "
+               "{storageClassName: '', "
+               "volumeName: gp2, accessModes: [ReadWriteOnce], resources: {requests: {storage: "
+               "1Gi}}}}");
+    sim_pause(&sim_scheduler, true); /* Simulated workers cannot open such a disk. */
+    const json_t *claim = create_claim("disk", create_clone("copy", OF_DATA), "");
+    char name[DC_SECOND_VOLUME_NAME_SIZE];
+
+    sim_await(sim_count(DC_KUBE_POD, HIDDEN) == 1);
+    assert_true(
+        sim_equal(own, sim_get(DC_KUBE_PV, NULL, dc_second_volume_name(sim_uid(claim), name)),
+                  "spec.awsElasticBlockStore"));
+    sim_delete(claim);
+    sim_await(sim_count(DC_KUBE_PV, NULL) == 1);
+}
+
 /* --- The scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -276,6 +300,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(check_read_only_mode, with_agents, 6)},
     {SCENARIO(check_read_only_mode_after_worker, with_pods, 3), .certificates = true},
     {SCENARIO(share_snapshot_of_cache, with_agents, 5)},
+    {SCENARIO(read_in_tree_disk, with_pods, 3), .certificates = true},
 };
 
 SIM_MAIN(scenarios)
