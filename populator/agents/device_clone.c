@@ -11,26 +11,43 @@
 #include "agents/scratch_class.h"
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "runtime/schedule/schedule.h"
 #include "runtime/storage/new_claim.h"
+#include "runtime/storage/storage_class.h"
 
 /* Nothing else tells that a driver cannot clone. csi-provisioner tries so often in about 15 seconds. */
 #define FAILURES_MAX 5
 /* For a provisioner that says nothing, or a quota that refuses the claim. */
 #define PATIENCE_MS (10 * 60 * 1000)
 
-static const char *get_name(const json_t *claim, char ret[DC_DEVICE_CLONE_NAME_SIZE])
+/* After INVALID_ARGUMENT it tries again only after minutes, so a snapshot does not wait for that. */
+#define REFUSAL_S 30
+
+/* The suffix of the snapshot, and of the PVC that is restored from it. */
+#define BY_SNAPSHOT "-snapshot"
+
+static const char *get_name(const json_t *claim, const char *suffix,
+                            char ret[DC_DEVICE_CLONE_NAME_SIZE])
 {
-    (void)snprintf(ret, DC_DEVICE_CLONE_NAME_SIZE, DC_DEVICE_CLONE_PREFIX "%.*s",
-                   DC_UID_SIZE - 1, dc_json_text_or_empty(claim, "metadata.uid"));
+    (void)snprintf(ret, DC_DEVICE_CLONE_NAME_SIZE, DC_DEVICE_CLONE_PREFIX "%.*s%s",
+                   DC_UID_SIZE - 1, dc_uid(claim), suffix);
     return ret;
+}
+
+static const json_t *find_object(struct dc_view *view, enum dc_kube_kind kind,
+                                 const json_t *claim, const char *suffix)
+{
+    char name[DC_DEVICE_CLONE_NAME_SIZE];
+
+    return claim ? dc_view_get(view, kind, dc_namespace(claim), get_name(claim, suffix, name))
+                 : NULL;
 }
 
 const json_t *dc_device_clone_find(struct dc_view *view, const json_t *claim)
 {
-    const char *ns = dc_json_str(claim, "metadata.namespace");
-    char name[DC_DEVICE_CLONE_NAME_SIZE];
+    const json_t *restored = find_object(view, DC_KUBE_PVC, claim, BY_SNAPSHOT);
 
-    return ns ? dc_view_get(view, DC_KUBE_PVC, ns, get_name(claim, name)) : NULL;
+    return restored ? restored : find_object(view, DC_KUBE_PVC, claim, "");
 }
 
 static const char *get_driver(const struct dc_device_clone_spec *spec)
@@ -44,6 +61,22 @@ static const char *choose_class(const struct dc_device_clone_spec *spec)
         .driver = get_driver(spec), .volume = spec->volume, .target_class = ""};
 
     return dc_name(json_array_get(dc_scratch_classes(spec->view, &source), 0));
+}
+
+/* The driver's default class, else any. With Retain, each read would leave a snapshot behind. */
+static const json_t *choose_snapshot_class(const struct dc_device_clone_spec *spec)
+{
+    const json_t *classes = dc_view_all(spec->view, DC_KUBE_SNAPSHOTCLASS), *class,
+                 *best = NULL;
+    size_t i;
+
+    json_array_foreach (classes, i, class)
+        if (dc_json_text_is(class, "driver", get_driver(spec)) &&
+            dc_json_text_is(class, "deletionPolicy", "Delete") &&
+            (!best ||
+             dc_is_declared(class, "snapshot.storage.kubernetes.io/is-default-class", "true")))
+            best = class;
+    return best;
 }
 
 /* --- How far it is --- */
@@ -71,9 +104,36 @@ static enum dc_device_clone_step check_bound(const struct dc_device_clone_spec *
     return is_overdue(spec) ? DC_DEVICE_CLONE_REFUSED : DC_DEVICE_CLONE_WAIT;
 }
 
+static bool is_recent(const struct dc_view *view, const json_t *object)
+{
+    return view->wall_ms / 1000 - dc_time_s(object, "metadata.creationTimestamp") < REFUSAL_S;
+}
+
+static enum dc_device_clone_step check_pending(const struct dc_device_clone_spec *spec,
+                                               const json_t *clone)
+{
+    const unsigned failures = dc_count_problems(spec->view, clone, "ProvisioningFailed");
+    const json_t *snapshot =
+        find_object(spec->view, DC_KUBE_SNAPSHOT, spec->claim, BY_SNAPSHOT);
+
+    if (dc_json_text_is(clone, "spec.dataSource.kind", "VolumeSnapshot") ||
+        !choose_snapshot_class(spec))
+        return failures >= FAILURES_MAX ? DC_DEVICE_CLONE_REFUSED : DC_DEVICE_CLONE_WAIT;
+    if (!snapshot)
+        return failures >= (is_recent(spec->view, clone) ? FAILURES_MAX : 1)
+                   ? DC_DEVICE_CLONE_CREATE
+                   : DC_DEVICE_CLONE_WAIT;
+    if (dc_json_bool(snapshot, "status.readyToUse"))
+        return DC_DEVICE_CLONE_CREATE;
+    return dc_json_at(snapshot, "status.error") && !is_recent(spec->view, snapshot)
+               ? DC_DEVICE_CLONE_REFUSED
+               : DC_DEVICE_CLONE_WAIT;
+}
+
+/* kubelet tells local devices apart by the names of their PVs, so those need no clone. */
 enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec *spec)
 {
-    if (!spec->claim || !get_driver(spec)[0] ||
+    if (!spec->claim || dc_json_at(spec->volume, "spec.local") ||
         !dc_json_text_is(spec->volume, "spec.volumeMode", "Block"))
         return DC_DEVICE_CLONE_NONE;
     const json_t *clone = dc_device_clone_find(spec->view, spec->claim);
@@ -87,9 +147,7 @@ enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec
     if (is_overdue(spec))
         return DC_DEVICE_CLONE_REFUSED;
     if (clone)
-        return dc_count_problems(spec->view, clone, "ProvisioningFailed") >= FAILURES_MAX
-                   ? DC_DEVICE_CLONE_REFUSED
-                   : DC_DEVICE_CLONE_WAIT;
+        return check_pending(spec, clone);
     if (!choose_class(spec)[0])
         return DC_DEVICE_CLONE_REFUSED;
     return dc_json_text_is(spec->claim, "status.phase", "Bound") ? DC_DEVICE_CLONE_CREATE
@@ -109,9 +167,11 @@ const char *dc_device_clone_problem(const struct dc_device_clone_spec *spec)
 const char *dc_device_clone_choose(const struct dc_device_clone_spec *spec,
                                    char name[DC_DEVICE_CLONE_NAME_SIZE])
 {
-    if (dc_device_clone_next(spec) == DC_DEVICE_CLONE_READY)
-        return get_name(spec->claim, name);
-    return dc_json_text_or_empty(spec->claim, "metadata.name");
+    if (dc_device_clone_next(spec) != DC_DEVICE_CLONE_READY)
+        return dc_name(spec->claim);
+    (void)snprintf(name, DC_DEVICE_CLONE_NAME_SIZE, "%s",
+                   dc_name(dc_device_clone_find(spec->view, spec->claim)));
+    return name;
 }
 
 /* --- Making it --- */
@@ -146,34 +206,50 @@ static json_t *make_metadata(const struct dc_device_clone_spec *spec, const char
         dc_json_text_or_empty(claim, "metadata.uid"));
 }
 
-/* With the marks of new_volume.h, so that no Available volume is taken for the clone. */
-static int make_claim(const struct dc_device_clone_spec *spec, const char *name, json_t **ret,
-                      struct dc_err *err)
+static json_t *make_snapshot(const struct dc_device_clone_spec *spec)
+{
+    char name[DC_DEVICE_CLONE_NAME_SIZE];
+
+    return json_pack("{ss ss so s{ss s{ss}}}", "apiVersion", DC_SNAPSHOT_GROUP "/v1", "kind",
+                     "VolumeSnapshot", "metadata",
+                     make_metadata(spec, get_name(spec->claim, BY_SNAPSHOT, name), NULL),
+                     "spec", "volumeSnapshotClassName", dc_name(choose_snapshot_class(spec)),
+                     "source", "persistentVolumeClaimName", dc_name(spec->claim));
+}
+
+/* With the markers of new_volume.h, so that no Available volume is taken. snapshot may be NULL. */
+static json_t *make_claim(const struct dc_device_clone_spec *spec, const json_t *snapshot)
 {
     const char *class = choose_class(spec);
+    char name[DC_DEVICE_CLONE_NAME_SIZE];
+    json_t *source = snapshot ? json_pack("{ss ss ss}", "apiGroup", DC_SNAPSHOT_GROUP, "kind",
+                                          "VolumeSnapshot", "name", dc_name(snapshot))
+                              : json_pack("{ss ss}", "kind", "PersistentVolumeClaim", "name",
+                                          dc_name(spec->claim));
     dc_autojson json_t *clone = json_pack(
-        "{ss ss so s{s[s] ss ss sO* s{ss ss}}}", "apiVersion", "v1", "kind",
-        "PersistentVolumeClaim", "metadata",
-        make_metadata(spec, name, choose_node(spec, class)), "spec", "accessModes",
-        "ReadWriteOnce", "storageClassName", class, "volumeMode", "Block", "resources",
-        dc_json_at(spec->claim, "spec.resources"), "dataSource", "kind",
-        "PersistentVolumeClaim", "name", dc_json_text_or_empty(spec->claim, "metadata.name"));
+        "{ss ss so s{s[s] ss ss sO* so}}", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
+        "metadata",
+        make_metadata(spec, get_name(spec->claim, snapshot ? BY_SNAPSHOT : "", name),
+                      choose_node(spec, class)),
+        "spec", "accessModes", "ReadWriteOnce", "storageClassName", class, "volumeMode",
+        "Block", "resources", dc_json_at(spec->claim, "spec.resources"), "dataSource", source);
 
-    if (!clone ||
-        !dc_new_volume_mark(dc_json_at(clone, "metadata.annotations"), get_driver(spec)))
-        return dc_fail(err, DC_NO_MEMORY, 0, "hidden claim %s", name);
-    *ret = dc_steal(clone);
-    return 0;
+    return dc_new_volume_mark(dc_json_at(clone, "metadata.annotations"), get_driver(spec))
+               ? dc_steal(clone)
+               : NULL;
 }
 
 void dc_device_clone_advance(const struct dc_device_clone_spec *spec, struct dc_outcome *out)
 {
     const json_t *clone = dc_device_clone_find(spec->view, spec->claim);
-    char name[DC_DEVICE_CLONE_NAME_SIZE];
-    json_t *body = NULL;
+    const json_t *volume = dc_new_volume_find(spec->view, clone);
+    const json_t *snapshot =
+        find_object(spec->view, DC_KUBE_SNAPSHOT, spec->claim, BY_SNAPSHOT);
 
-    if (clone)
-        dc_new_volume_bind(clone, dc_new_volume_find(spec->view, clone), out);
-    else if (make_claim(spec, get_name(spec->claim, name), &body, &out->failure) == 0)
-        dc_create_claim(spec->view, spec->claim, body, out);
+    if (volume)
+        dc_new_volume_bind(clone, volume, out);
+    else if (clone && !snapshot)
+        dc_create(out, DC_KUBE_SNAPSHOT, make_snapshot(spec));
+    else
+        dc_create_claim(spec->view, spec->claim, make_claim(spec, snapshot), out);
 }

@@ -9,7 +9,8 @@
  *
  *     the second volume's claim is Bound -> CREATE a claim with it as dataSource -> BIND its volume -> the pod has that
  *
- * The clone belongs to that claim, and goes with it. Where the driver makes none, the pod has the second volume.
+ * The clone belongs to that claim, and goes with it. A driver that cannot clone is asked to restore
+ * a snapshot instead. If it can do neither, the pod has the second volume.
  */
 #pragma once
 #include <stdint.h>
@@ -21,7 +22,7 @@
 #include "runtime/names.h"
 
 #define DC_DEVICE_CLONE_PREFIX    "device-"
-#define DC_DEVICE_CLONE_NAME_SIZE (DC_UID_SIZE + 8)
+#define DC_DEVICE_CLONE_NAME_SIZE (DC_UID_SIZE + 20)
 
 /* Borrowed. */
 struct dc_device_clone_spec {

@@ -269,6 +269,25 @@ static void read_in_tree_disk(void)
     sim_await(sim_count(DC_KUBE_PV, NULL) == 1);
 }
 
+/* vSphere has snapshots, but no clones. */
+static void read_device_through_snapshot(void)
+{
+    allow_worker_pods();
+    sim_create("{kind: StorageClass, metadata: {name: plain}, provisioner: " SIM_DRIVER
+               ", parameters: {clones: 'false'}}");
+    await_filled(
+        create_claim("data", create_import("image", URL), BLOCK ", storageClassName: plain"),
+        URL);
+    const json_t *claim =
+        create_claim("disk", create_clone("copy", OF_DATA ", strategy: copy"), BLOCK);
+
+    sim_within(SIM_MINUTE, is_bound(claim));
+    await_filled(claim, URL);
+    assert_int_equal(sim_events(claim, "DeviceShared"), 0);
+    sim_await(sim_count(DC_KUBE_PV, NULL) == 2 &&
+              sim_count(DC_KUBE_SNAPSHOTCONTENT, NULL) == 0);
+}
+
 /* --- The scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -301,6 +320,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(check_read_only_mode_after_worker, with_pods, 3), .certificates = true},
     {SCENARIO(share_snapshot_of_cache, with_agents, 5)},
     {SCENARIO(read_in_tree_disk, with_pods, 3), .certificates = true},
+    {SCENARIO(read_device_through_snapshot, with_pods, 4), .certificates = true},
 };
 
 SIM_MAIN(scenarios)

@@ -248,6 +248,7 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_IMPORT},
     {.kind = DC_KUBE_POPULATION},
     {.kind = DC_KUBE_SNAPSHOT},
+    {.kind = DC_KUBE_SNAPSHOTCLASS},
     {.kind = DC_KUBE_WORKLOADSNAPSHOT},
 };
 

@@ -385,6 +385,8 @@ static bool refuse_source(const json_t *claim)
     else if (source && dc_json_text_is(class, "parameters.restoreSize", "exact") &&
              round_bytes(claim) != (uint64_t)dc_json_int(source, "bytes"))
         problem = "the source has another size";
+    else if (dc_json_text_is(source, "clones", "false") && sim_kind(object) == DC_KUBE_PVC)
+        problem = "the driver cannot clone";
     if (!problem || sim_get(DC_KUBE_EVENT, sim_namespace(claim), sim_uid(claim)))
         return problem;
     sim_create("{kind: Event, metadata: {namespace: '%s', name: '%s'}, type: Warning, "
