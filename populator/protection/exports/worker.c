@@ -15,6 +15,7 @@
 #include "agents/device_clone.h"
 #include "agents/new_volume.h"
 #include "agents/worker_launch.h"
+#include "agents/zones.h"
 #include "base/num.h"
 #include "exports/layout.h"
 #include "exports/volume.h"
@@ -42,7 +43,7 @@ static bool is_old(const struct dc_view *v, const json_t *claim)
            (int64_t)(v->config->lifetimes.leaf_s * 3 / 4);
 }
 
-/* A clone that has been served, of a claim that was written since; or nobody has watched who used it. */
+/* The clone was lost with its node, or the PVC may have been written since the clone was served. */
 static bool is_clone_outdated(struct dc_view *v, const struct dc_ex_volume *volume)
 {
     const struct dc_ex_observed *o = &volume->observed;
@@ -50,6 +51,8 @@ static bool is_clone_outdated(struct dc_view *v, const struct dc_ex_volume *volu
     const bool unwatched =
         o->served == DC_EX_UNKNOWN && dc_worker_state_of(volume->worker.pod) != DC_WORKER_RUNS;
 
+    if (dc_volume_stranded(v, dc_new_volume_find(v, clone)))
+        return true;
     return clone && dc_worker_generation(clone) <= o->generation && (o->outdated || unwatched);
 }
 
