@@ -120,6 +120,33 @@ int dc_image_give(const char *path, const Decant__V1alpha1__FileStat *s, bool *l
     return 0;
 }
 
+static bool has_default_access(const struct stat *st)
+{
+    return S_ISREG(st->st_mode) && (st->st_mode & 07777) == DC_IMAGE_MODE &&
+           st->st_uid == QEMU_ID && st->st_gid == QEMU_ID;
+}
+
+int dc_image_inherit_access(int volume, const char *dir, struct dc_err *err)
+{
+    dc_autofree char *path = dc_asprintf("%s/%s", dir, DC_IMAGE_NAME);
+    struct stat top, image;
+
+    if (!path)
+        return dc_fail(err, DC_NO_MEMORY, 0, "path of %s", DC_IMAGE_NAME);
+    if (fstat(volume, &top) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "read the permissions of the volume");
+    if ((top.st_mode & S_IRWXO) != S_IRWXO || lstat(path, &image) != 0 ||
+        !has_default_access(&image))
+        return 0;
+    /* In a sticky directory others cannot replace the file, so they may not write it either. */
+    const mode_t mode = DC_IMAGE_MODE | S_IROTH | (top.st_mode & S_ISVTX ? 0 : S_IWOTH);
+    dc_autoclose int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+
+    if ((fd >= 0 && fchmod(fd, mode) == 0 && fsync(fd) == 0) || tree_refuses_owner(errno))
+        return 0;
+    return dc_fail(err, DC_DEVICE, errno, "cannot set mode %o of %s", mode, path);
+}
+
 /* --- Sizes --- */
 
 /* What holds the image if it needs as large a share of it as of this volume; UINT64_MAX when that is too much. */

@@ -69,3 +69,9 @@ int dc_image_allocate(const char *dir, bool (*is_cancelled)(void *arg), void *ar
  */
 int dc_image_give(const char *path, const Decant__V1alpha1__FileStat *s, bool *lacks_owner,
                   struct dc_err *err);
+/*
+ * Opens the disk.img in dir to all users if the volume's top directory is open to all, and the file
+ * has the default owner and mode. Kubelet applies no fsGroup to hostPath volumes, whose provisioners
+ * create such a directory instead. DC_DEVICE.
+ */
+int dc_image_inherit_access(int volume, const char *dir, struct dc_err *err);

@@ -175,6 +175,7 @@ static int finish_file(struct fill_run *r, const char *dir, const char *path,
         return dc_fail(err, dc_file_kind(errno), errno, "set the size of %s", path);
     if (allocate_image(r, dir, err) != 0 ||
         dc_image_give(path, may_restore ? file->file : NULL, &lacks_owner, err) != 0 ||
+        (!file && dc_image_inherit_access(r->work.volume, dir, err) != 0) ||
         (may_restore && ceph_fuse_flush_file(dir, DC_IMAGE_NAME, err) != 0) ||
         dc_work_folder_end(&r->work, err) != 0)
         return -1;
@@ -266,7 +267,8 @@ static int fill_tree(struct fill_run *r, struct dc_err *err)
         dc_volume_blame_size(r->work.volume, r->capacity, err);
         return -1;
     }
-    if (!r->archive && allocate_image(r, r->work.path, err) != 0)
+    if (!r->archive && (dc_image_inherit_access(r->work.volume, r->work.path, err) != 0 ||
+                        allocate_image(r, r->work.path, err) != 0))
         return -1;
     if (r->exact && geteuid() != 0)
         note_lost_owners(r);

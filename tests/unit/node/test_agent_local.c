@@ -308,6 +308,69 @@ static void copy_is_preallocated(void **state)
     }
 }
 
+/* --- Who may use disk.img --- */
+
+static void prepare_disk_to_copy(const char *source, uid_t owner, mode_t mode)
+{
+    char disk[160];
+
+    snprintf(disk, sizeof disk, "%s/disk.img", source);
+    assert_int_equal(mkdir(source, 0755), 0);
+    write_file(disk, image, 4096);
+    assert_int_equal(chown(disk, owner, owner) | chmod(disk, mode), 0);
+}
+
+static void disk_is_as_open_as_its_volume(void **state)
+{
+    static const struct {
+        enum { IMPORTED, COPIED, RESTORED } origin;
+        uid_t owner;
+        mode_t original, volume, expected;
+    } rows[] = {
+        {IMPORTED, 107, 0, 0777, 0666},    {IMPORTED, 107, 0, 01777, 0664},
+        {IMPORTED, 107, 0, 0775, 0660},    {IMPORTED, 107, 0, 0773, 0660},
+        {COPIED, 107, 0660, 0777, 0666},   {COPIED, 107, 0660, 0755, 0660},
+        {COPIED, 107, 0600, 0777, 0600},   {COPIED, 1000, 0660, 0777, 0660},
+        {RESTORED, 107, 0660, 0777, 0660},
+    };
+    Decant__V1alpha1__FileStat recorded = DECANT__V1ALPHA1__FILE_STAT__INIT;
+    Decant__V1alpha1__DiskFile file = DECANT__V1ALPHA1__DISK_FILE__INIT;
+    Decant__V1alpha1__Exact exact = DECANT__V1ALPHA1__EXACT__INIT;
+    char source[96];
+    struct stat st;
+    struct local l;
+
+    (void)state;
+    file.file = file.directory = &recorded;
+    exact.disk_file = &file;
+    exact.size = IMAGE_BYTES;
+    exact.compression = (char[]){"none"};
+    exact.format = (char[]){"raw"};
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        up(&l, image, IMAGE_BYTES);
+        assert_int_equal(chmod(l.volume, rows[i].volume), 0);
+        ask(&l, "fill-1", 1, false);
+        if (rows[i].origin == COPIED) {
+            snprintf(source, sizeof source, "%s/source", l.f.dir);
+            prepare_disk_to_copy(source, rows[i].owner, rows[i].original);
+            l.f.local_source = source;
+            copy(&l.r, false);
+        } else if (rows[i].origin == RESTORED) {
+            recorded.uid = recorded.gid = rows[i].owner;
+            recorded.mode = rows[i].original;
+            l.r.source.exact = &exact;
+            l.r.msg.content_type = DECANT__V1ALPHA1__CONTENT_TYPE__EXACT_DISK;
+        }
+        agent_start(&l.f);
+        begin_fill(&l.f, &l.r);
+        expect_end(&l.f, "fill-1", NULL);
+        assert_int_equal(stat(l.file, &st), 0);
+        assert_int_equal(st.st_mode & 07777, rows[i].expected);
+        assert_int_equal(st.st_uid, rows[i].owner);
+        down(&l);
+    }
+}
+
 /* --- Blank --- */
 
 static void blank_disks(void **state)
@@ -647,6 +710,7 @@ int main(void)
         cmocka_unit_test(copies),
         cmocka_unit_test(copies_of_files_are_compared),
         cmocka_unit_test(copies_of_devices_are_compared),
+        cmocka_unit_test(disk_is_as_open_as_its_volume),
         cmocka_unit_test(blank_disks),
         cmocka_unit_test(disk_has_the_size_that_is_wanted),
         cmocka_unit_test(copy_is_preallocated),
