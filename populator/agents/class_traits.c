@@ -9,6 +9,7 @@
 #include "base/num.h"
 #include "base/text/json.h"
 #include "kube/object.h"
+#include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
 
 /* The default of LUKS2: cryptsetup, DEFAULT_LUKS2_HDR_SIZE. */
@@ -24,6 +25,13 @@ enum dc_fill_mode dc_fill_mode_of(struct dc_view *view,
                                           .known = dc_driver_traits(driver)->serves_agents};
 
     return driver[0] ? dc_class_fill_mode(class, trust) : DC_MODE_WORKER;
+}
+
+bool dc_driver_has_private_volumes(struct dc_view *view, const char *driver)
+{
+    return dc_driver_traits(driver)->isolates_volumes ||
+           dc_is_declared(dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, driver), DC_NOTE_PRIVATE,
+                          "true");
 }
 
 bool dc_volume_is_zeroed(const json_t *volume, const json_t *class)

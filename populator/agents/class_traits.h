@@ -14,6 +14,9 @@ enum dc_fill_mode dc_fill_mode_of(struct dc_view *view,
                                   const struct dc_agent_settings *settings, const char *driver,
                                   const json_t *class);
 
+/* Whether the driver is known to give each volume its own storage, or its CSIDriver declares so. */
+bool dc_driver_has_private_volumes(struct dc_view *view, const char *driver);
+
 /* Whether a Block volume that was made without a source reads as zeros. */
 bool dc_volume_is_zeroed(const json_t *volume, const json_t *class);
 

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
+#include "agents/class_traits.h"
 #include "base/num.h"
-#include "runtime/storage/drivers.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/storage_class.h"
 
@@ -111,10 +111,10 @@ static bool can_read_source(struct dc_view *view, const json_t *class,
 }
 
 /* claims/released_volumes.c deletes a retained scratch volume if its storage is private. */
-static bool can_be_cleaned_up(const json_t *class, const char *driver)
+static bool can_be_cleaned_up(struct dc_view *view, const json_t *class, const char *driver)
 {
     return !dc_json_text_is(class, "reclaimPolicy", "Retain") ||
-           dc_class_is_private(class, dc_driver_traits(driver)->isolates_volumes);
+           dc_class_is_private(class, dc_driver_has_private_volumes(view, driver));
 }
 
 static bool is_usable(struct dc_view *view, const json_t *class,
@@ -141,7 +141,7 @@ const json_t *dc_scratch_classes(struct dc_view *view, const struct dc_scratch_s
 
         if (!is_usable(view, class, source))
             continue;
-        if (can_be_cleaned_up(class, source->driver))
+        if (can_be_cleaned_up(view, class, source->driver))
             (void)json_array_insert(usable, is_first ? 0 : json_array_size(usable), class);
         else if (is_first && source->is_snapshot)
             last_resort = class;

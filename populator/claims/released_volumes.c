@@ -4,11 +4,11 @@
 
 #include <string.h>
 
+#include "agents/class_traits.h"
 #include "agents/device_clone.h"
 #include "claims/witnesses.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
-#include "runtime/storage/drivers.h"
 #include "runtime/storage/private_storage.h"
 
 static bool is_named(const json_t *volume, const char *prefix)
@@ -54,7 +54,7 @@ static bool is_private(struct dc_view *view, const json_t *volume)
         return false;
     return dc_volume_is_private(
         volume, class,
-        dc_driver_traits(dc_json_text_or_empty(volume, "spec.csi.driver"))->isolates_volumes);
+        dc_driver_has_private_volumes(view, dc_json_text_or_empty(volume, "spec.csi.driver")));
 }
 
 static void reconcile_volume(struct dc_view *view, const json_t *volume, void *state,

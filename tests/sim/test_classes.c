@@ -177,6 +177,31 @@ static void relay_error_of_provisioner(void)
     await_made_for_tenant(claim);
 }
 
+/* --- Drivers that Decant does not know --- */
+
+static void abandon_import(const char *name)
+{
+    const json_t *claim = create_in("own", name, create_import(name, URL), "");
+
+    sim_await(is_filling(claim));
+    sim_delete(claim);
+    sim_await(sim_count(DC_KUBE_PVC, NULL) == 0);
+    sim_settle();
+}
+
+static void trust_driver_with_private_volumes(void)
+{
+    create_class(SIM_DRIVER, "", "reclaimPolicy: Retain");
+    sim_source(URL)->fill_ms = SIM_HOUR;
+    abandon_import("undeclared");
+    assert_int_equal(sim_count(DC_KUBE_PV, NULL), 1);
+
+    sim_patch(sim_get(DC_KUBE_CSIDRIVER, NULL, SIM_DRIVER), "{metadata: {" SIM_PRIVATE "}}");
+    sim_settle();
+    abandon_import("declared");
+    sim_await(sim_count(DC_KUBE_PV, NULL) == 1);
+}
+
 /* --- Habits of Ceph --- */
 
 static void clone_volume_itself(void)
@@ -405,6 +430,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(retry_beside_undeletable_proxy), .serve = forbid_deletions},
     {SCENARIO(relay_error_of_provisioner)},
     {SCENARIO(reuse_marked_volume), .certificates = true},
+    {SCENARIO(trust_driver_with_private_volumes)},
     {SCENARIO(clone_volume_itself)},
     {SCENARIO(copy_from_view)},
     {SCENARIO(copy_to_other_file_system)},

@@ -7,6 +7,9 @@ metadata:
   annotations:
     # The namespace of the pods, and the value of their label bundle-name.
     populator.cdi.kubevirt.io/bundle: vendor-system/vendor
+    # Remove this if two of your volumes can share a directory. It lets Decant delete the volume of
+    # a failed attempt in a StorageClass with reclaimPolicy: Retain.
+    populator.cdi.kubevirt.io/private-storage: "true"
 ---
 apiVersion: apps/v1
 kind: DaemonSet

@@ -66,9 +66,9 @@ static bool awaits_proxy(struct dc_view *view, const json_t *claim)
            !dc_new_volume_find(view, claim);
 }
 
-static bool may_share_storage(const json_t *class)
+static bool may_share_storage(struct dc_view *view, const json_t *class)
 {
-    return dc_storage_of_class(class, false) == DC_STORAGE_SHARED ||
+    return dc_storage_of_class(view, class, false) == DC_STORAGE_SHARED ||
            dc_class_names_storage_after_claim(class);
 }
 
@@ -103,7 +103,7 @@ struct dc_proxy_observation dc_inspect_proxy(struct dc_view *view,
             !dc_json_annotation(proxy, DC_NOTE_BETA_CLASS),
         .is_unbindable = dc_new_volume_is_awaited(proxy),
         .may_share_storage = dc_is_declared(proxy, DC_NOTE_PRIVATE, "false") ||
-                             may_share_storage(dc_class_of(view, proxy)),
+                             may_share_storage(view, dc_class_of(view, proxy)),
         .provisioning_has_failed =
             json_object_get(observer->proxy_errors, dc_uid(proxy)) != NULL,
         .has_finalizer = dc_kube_has_finalizer(proxy, DC_CLAIM_FINALIZER),
@@ -166,7 +166,7 @@ void dc_create_proxy(struct dc_view *view, const struct dc_observation *s,
     json_t *annotations =
         json_pack("{ss ss* ss*}", DC_NOTE_FOR, dc_uid(requester), DC_NOTE_SELECTED_NODE,
                   dc_json_annotation(requester, DC_NOTE_SELECTED_NODE), DC_NOTE_PRIVATE,
-                  may_share_storage(class) ? "false" : NULL);
+                  may_share_storage(view, class) ? "false" : NULL);
 
     out->incomplete |= !dc_new_volume_mark(annotations, dc_json_str(class, "provisioner"));
     json_t *body = json_pack("{s{so so s[s]} so}", "metadata", "labels", labels, "annotations",

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "agents/class_traits.h"
 #include "agents/new_volume.h"
 #include "base/num.h"
 #include "runtime/storage/drivers.h"
@@ -55,7 +56,7 @@ static bool parse_route(const char *text, struct dc_route *ret)
     return (supply == DC_SUPPLY_SPARE) == (writer == DC_WRITER_NONE);
 }
 
-enum dc_storage dc_storage_of_class(const json_t *class, bool is_block)
+enum dc_storage dc_storage_of_class(struct dc_view *view, const json_t *class, bool is_block)
 {
     const char *driver = dc_json_text_or_empty(class, "provisioner");
     char ignored[64];
@@ -63,7 +64,7 @@ enum dc_storage dc_storage_of_class(const json_t *class, bool is_block)
     if (dc_class_shares_storage(class, ignored, sizeof ignored))
         return DC_STORAGE_SHARED;
     if (!dc_class_is_static(class) &&
-        dc_class_is_private(class, is_block || dc_driver_traits(driver)->isolates_volumes))
+        dc_class_is_private(class, is_block || dc_driver_has_private_volumes(view, driver)))
         return DC_STORAGE_PRIVATE;
     return DC_STORAGE_UNKNOWN;
 }
@@ -114,7 +115,7 @@ struct dc_route dc_route_read(struct dc_view *view, const struct dc_observation 
         route = (struct dc_route){derive_supply(s->hidden), derive_writer(s),
                                   derive_storage(s, class)};
     /* Later knowledge can only protect more: the class may be replaced before it provisions. */
-    if (dc_storage_of_class(class, false) == DC_STORAGE_SHARED)
+    if (dc_storage_of_class(view, class, false) == DC_STORAGE_SHARED)
         route.storage = DC_STORAGE_SHARED;
     if (route.storage == DC_STORAGE_PRIVATE &&
         dc_is_declared(s->volume, DC_NOTE_PRIVATE, "false"))

@@ -15,4 +15,4 @@ json_t *dc_route_format(struct dc_route route);
 struct dc_route dc_route_read(struct dc_view *view, const struct dc_observation *s);
 
 /* What is known about the storage of a volume that is provisioned in this StorageClass today. */
-enum dc_storage dc_storage_of_class(const json_t *class, bool is_block);
+enum dc_storage dc_storage_of_class(struct dc_view *view, const json_t *class, bool is_block);
