@@ -5,10 +5,11 @@
 #include <string.h>
 
 #include "agents/new_volume.h"
+#include "agents/quota.h"
 #include "base/text/text_list.h"
 #include "kube/patch.h"
+#include "plan/plan_quota.h"
 #include "runtime/process/runtime.h"
-#include "runtime/storage/front_quota.h"
 #include "runtime/storage/storage_class.h"
 
 static bool select_claim(const struct dc_runtime_config *config, const json_t *claim)
@@ -68,7 +69,7 @@ static void reconcile_claim(struct dc_view *view, const json_t *claim, void *sta
     }
     dc_add_event(out, DC_KUBE_WARNING, "WaitingForQuota", "%s", err.msg);
     if (err.kind != DC_DENIED)
-        dc_wake_in(out, DC_FRONT_QUOTA_RECHECK_MS);
+        dc_wake_in(out, DC_QUOTA_RECHECK_MS);
 }
 
 const struct dc_reconciler dc_front_binding_reconciler = {

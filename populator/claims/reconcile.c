@@ -14,6 +14,7 @@
 
 #include "agents/copy_source.h"
 #include "agents/new_volume.h"
+#include "agents/quota.h"
 #include "base/num.h"
 #include "claims/apply.h"
 #include "claims/fills.h"
@@ -31,7 +32,7 @@
 #include "observe/placement.h"
 #include "observe/shortage.h"
 #include "observe/snapshot.h"
-#include "runtime/storage/front_quota.h"
+#include "plan/plan_quota.h"
 
 /* How long the finalizer of a filled claim waits for its Population. */
 #define SETTLE_MS 2000
@@ -54,13 +55,15 @@ static void describe_refusal(const struct dc_last_action *last, struct dc_report
 }
 
 /* Returns that of a claim in the hidden namespace; NULL: there is none. */
-static const char *report_refusal(const struct dc_last_action *last, struct dc_action *action)
+static const char *report_refusal(const struct dc_last_action *last,
+                                  const struct dc_observed *o, struct dc_action *action)
 {
     const enum dc_action_kind kind = action->kind;
 
     if (!last->refusal || last->refused != kind || kind == DC_ACT_GIVE_UP_CACHE)
         return NULL;
     describe_refusal(last, &action->report);
+    dc_plan_explain_quota(o, last->refusal, action);
     return kind == DC_ACT_CREATE_HIDDEN_CLAIM || kind == DC_ACT_CREATE_COPY_SOURCE ||
                    kind == DC_ACT_CREATE_SECOND_VOLUME || kind == DC_ACT_EXPAND_VOLUME
                ? last->refusal
@@ -207,42 +210,26 @@ static void forget_claim(const struct dc_action_run *run)
     dc_upload_end(run->claims, run->entry, !gone, run->view->now_ms);
 }
 
-/* Replace an action that would allocate storage with a wait, if the PVC exceeds a quota. */
-static void enforce_front_quota(const struct dc_action_run *run, struct dc_action *a)
-{
-    const bool allocates =
-        a->kind == DC_ACT_CREATE_HIDDEN_CLAIM || a->kind == DC_ACT_ASK_CACHE ||
-        a->kind == DC_ACT_SHARE_SNAPSHOT || a->kind == DC_ACT_CREATE_COPY_SOURCE ||
-        a->kind == DC_ACT_CREATE_SECOND_VOLUME || a->kind == DC_ACT_CLONE_DEVICE;
-    struct dc_err err = {0};
-
-    if (!allocates || run->s->hidden ||
-        dc_check_front_quota(run->view, run->s->claim, &err) == 0)
-        return;
-    a->kind = DC_ACT_REST;
-    a->wait_ms = DC_FRONT_QUOTA_RECHECK_MS;
-    a->report = (struct dc_report){
-        .phase = DC_PHASE_Pending, .event = DC_EVENT_WARNING, .reason = "WaitingForQuota"};
-    (void)snprintf(a->report.message, sizeof a->report.message, "%.500s", err.msg);
-}
-
 static void plan_claim(struct dc_action_run *run, struct dc_observation *s)
 {
     struct dc_claims *c = run->claims;
     struct dc_entry *e = run->entry;
+    struct dc_err no_quota = {0};
     struct dc_action action;
 
     dc_worker_share_observe(c, e, s);
     observe_cache_refusal(run, s);
     dc_observe_history(c, run->view, s);
     dc_plan_next(&s->observed, &action);
-    enforce_front_quota(run, &action);
+    if (dc_plan_needs_quota(&s->observed, &action) &&
+        dc_check_front_quota(run->view, s->claim, &no_quota) != 0)
+        dc_plan_await_quota(no_quota.msg, &action);
     dc_worker_share_adjust(c, e, s, &action);
     dc_stall_check(&e->stall, &s->observed, e->fill.pulled_bytes + e->fill.verified_bytes,
                    &action);
 
     const struct dc_report planned = action.report;
-    dc_observe_shortage(run->view, report_refusal(&e->last, &action), s);
+    dc_observe_shortage(run->view, report_refusal(&e->last, &s->observed, &action), s);
     dc_cache_check(&e->cache.trouble, &s->observed, &action);
     dc_backlog_note(&c->backlog, &e->backlog, &planned, run->view->now_ms);
     dc_guards_note_plan(e, &s->observed, &action);

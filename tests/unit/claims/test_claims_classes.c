@@ -10,6 +10,7 @@
 
 #include "agents/cache_claim.h"
 #include "agents/class_traits.h"
+#include "agents/quota.h"
 #include "agents/source.h"
 #include "agents/worker.h"
 #include "base/num.h"
@@ -155,6 +156,76 @@ static void test_volume_type(void **state)
         dc_json_text_is(out.requests[0].body, "metadata.annotations.volumeType", "local"));
 }
 
+static const json_t *put_claim(const char *name, const char *class, const char *attributes)
+{
+    view_put_text(
+        view, DC_KUBE_PVC,
+        "{'metadata':{'namespace':'app','name':'%s'},'spec':{'storageClassName':'%s',"
+        "'volumeAttributesClassName':'%s','resources':{'requests':{'storage':'1Mi'}}}}",
+        name, class, attributes);
+    return dc_view_get(view, DC_KUBE_PVC, "app", name);
+}
+
+static void put_quota(const char *spec)
+{
+    view_put_text(view, DC_KUBE_RESOURCEQUOTA,
+                  "{'metadata':{'namespace':'app','name':'quota'},'spec':{%s}}", spec);
+}
+
+#define TEN_MIB "'hard':{'requests.storage':'10Mi'}"
+#define SCOPED(term)                                                                       \
+    TEN_MIB ",'scopeSelector':{'matchExpressions':[{'scopeName':'VolumeAttributesClass','" \
+            "operator':" term "}]}"
+
+static void test_quota_scopes(void **state)
+{
+    /* The largest PV for the gold PVC, in MiB. 0: the quota does not apply. */
+    static const struct {
+        const char *spec;
+        uint64_t most;
+    } rows[] = {
+        {TEN_MIB, 8},
+        {TEN_MIB ",'scopes':['VolumeAttributesClass']", 9},
+        {TEN_MIB ",'scopes':['PriorityClass']", 0},
+        {SCOPED("'In','values':['gold']"), 10},
+        {SCOPED("'In','values':['silver']"), 0},
+        {SCOPED("'NotIn','values':['silver']"), 9},
+        {SCOPED("'NotIn','values':['gold']"), 0},
+        {SCOPED("'DoesNotExist'"), 0},
+    };
+
+    (void)state;
+    put_claim("plain", "own", "");
+    put_claim("silver", "own", "silver");
+    const json_t *gold = put_claim("gold", "own", "gold");
+
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        put_quota(rows[i].spec);
+        assert_true(
+            dc_quota_allows_size(view, gold, (rows[i].most ? rows[i].most : 99) * DC_MIB));
+        assert_int_equal(dc_quota_allows_size(view, gold, rows[i].most * DC_MIB + 1),
+                         rows[i].most == 0);
+    }
+}
+
+static void test_quota_behind_front_class(void **state)
+{
+    struct dc_err err = {0};
+
+    (void)state;
+    view_put_text(view, DC_KUBE_STORAGECLASS,
+                  "{'metadata':{'name':'own-decant'},'provisioner':'" DC_PREFIX "front',"
+                  "'parameters':{'storageClassName':'own'}}");
+    put_quota("'hard':{'own.storageclass.storage.k8s.io/requests.storage':'2Mi'}");
+    put_claim("elsewhere", "other", "");
+    put_claim("plain", "own", "");
+    const json_t *claim = put_claim("restored", "own-decant", "");
+
+    assert_int_equal(dc_check_front_quota(view, claim, &err), 0);
+    assert_true(dc_quota_allows_size(view, claim, DC_MIB));
+    assert_false(dc_quota_allows_size(view, claim, DC_MIB + 1));
+}
+
 static const json_t *create_worker(void)
 {
     dc_worker_create(view,
@@ -238,6 +309,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_ceph, begin, end),
         cmocka_unit_test_setup_teardown(test_copied, begin, end),
         cmocka_unit_test_setup_teardown(test_volume_type, begin, end),
+        cmocka_unit_test_setup_teardown(test_quota_scopes, begin, end),
+        cmocka_unit_test_setup_teardown(test_quota_behind_front_class, begin, end),
         cmocka_unit_test_setup_teardown(test_worker_nodes, begin, end),
         cmocka_unit_test(test_short_names),
     };

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/plan/test_plan_quota.c - which actions wait for quota, and what the user is told. */
+#include "plan/plan_quota.h"
+#include "plan_fixture.h"
+
+static void test_only_new_storage_waits(void **state)
+{
+    struct dc_observed o;
+    struct dc_action a;
+
+    (void)state;
+    at_resolve(&o);
+    dc_plan_next(&o, &a);
+    assert_true(dc_plan_needs_quota(&o, &a));
+    dc_plan_await_quota("no room", &a);
+    assert_int_equal(a.kind, DC_ACT_REST);
+    assert_int_equal(a.wait_ms, DC_QUOTA_RECHECK_MS);
+    assert_string_equal(a.report.reason, "WaitingForQuota");
+    assert_string_equal(a.report.message, "no room");
+    for (a.kind = 0; a.kind < DC_ACT_COUNT; a.kind++) {
+        o.hidden.exists = false;
+        assert_int_equal(
+            dc_plan_needs_quota(&o, &a),
+            a.kind == DC_ACT_CREATE_HIDDEN_CLAIM || a.kind == DC_ACT_ASK_CACHE ||
+                a.kind == DC_ACT_SHARE_SNAPSHOT || a.kind == DC_ACT_CREATE_COPY_SOURCE ||
+                a.kind == DC_ACT_CREATE_SECOND_VOLUME || a.kind == DC_ACT_CLONE_DEVICE);
+        o.hidden.exists = true;
+        assert_false(dc_plan_needs_quota(&o, &a));
+    }
+}
+
+static void test_refused_proxy(void **state)
+{
+    const struct dc_observed o = {.proxy.ns = "team"};
+    struct dc_action a = {.kind = DC_ACT_CREATE_WORKER, .report.reason = "ApiRefused"};
+
+    (void)state;
+    dc_plan_explain_quota(&o, "forbidden: exceeded quota: pods", &a);
+    a.kind = DC_ACT_CREATE_PROXY;
+    dc_plan_explain_quota(&o, "denied by a policy", &a);
+    assert_string_equal(a.report.message, "");
+    dc_plan_explain_quota(&o, "forbidden: exceeded quota: storage", &a);
+    assert_string_equal(a.report.reason, "ApiRefused");
+    assert_non_null(strstr(a.report.message, "second PVC in namespace team"));
+    assert_non_null(strstr(a.report.message, "exceeded quota: storage"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_only_new_storage_waits),
+                                       cmocka_unit_test(test_refused_proxy)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
