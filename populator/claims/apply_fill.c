@@ -20,6 +20,7 @@
 #include "agents/copy_source.h"
 #include "agents/errors.h"
 #include "agents/import_kinds.h"
+#include "agents/job_calls.h"
 #include "agents/source.h"
 #include "agents/volume_message.h"
 #include "agents/worker.h"
@@ -36,11 +37,8 @@
 #include "runtime/certs/certs.h"
 
 /* Ten million files are 10,000 pages. The agent gives up long before on a server that is silent. */
-#define LIST_MS  3600000u
-#define START_MS 15000u
-/* Unpublish and unstage may take two minutes each at a driver that is slow. */
-#define CANCEL_MS     300000u
-#define RELEASE_MS    5000u
+#define LIST_MS       3600000u
+#define START_MS      15000u
 #define CHECKSUM_SIZE (sizeof DC_CHECKSUM_IN_FILE + 255) /* as the CRD limits a name */
 
 /* The agents know it: node/volume_export.h. */
@@ -648,7 +646,6 @@ void dc_run_start_fill(struct dc_action_run *run)
 
 void dc_run_cancel_fill(struct dc_action_run *run)
 {
-    Decant__V1alpha1__CancelFillRequest req = DECANT__V1ALPHA1__CANCEL_FILL_REQUEST__INIT;
     struct dc_entry *e = run->entry;
     struct dc_agent_pod pod;
     struct dc_err err = {0};
@@ -658,25 +655,21 @@ void dc_run_cancel_fill(struct dc_action_run *run)
         (void)dc_text_set(&e->last.export_node, run->s->observed.export.node);
         (void)dc_text_set(&e->last.release_by, run->s->bundle);
     }
-    req.fill_id = e->fill.hidden_uid;
-    req.generation = run->action->generation;
     if (find_callee(run, &pod, &err) == 0)
-        dc_call_agent(run->out, run->claims->agents, &pod, "CancelFill", &req.base, CANCEL_MS);
+        dc_call_cancel_job((struct dc_job_call){run->claims->agents, &pod, run->out},
+                           e->fill.hidden_uid, run->action->generation, false);
     else
         fail_call(run, &err);
 }
 
-/* An agent also forgets by itself. */
 void dc_release_fill(struct dc_claims *c, struct dc_entry *e)
 {
-    Decant__V1alpha1__ReleaseFillRequest req = DECANT__V1ALPHA1__RELEASE_FILL_REQUEST__INIT;
     dc_autofree char *node = dc_steal(e->last.release_on);
     struct dc_agent_pod pod;
 
     if (!node)
         return;
     DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
-    req.fill_id = e->fill_id;
     if (dc_agent_pod_on(&view, e->last.release_by, node, &pod))
-        dc_agents_notify(c->agents, &pod, "ReleaseFill", &req.base, RELEASE_MS);
+        dc_call_release_job((struct dc_job_call){c->agents, &pod, NULL}, e->fill_id);
 }

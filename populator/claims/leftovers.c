@@ -4,14 +4,12 @@
 
 #include <string.h>
 
+#include "agents/job_calls.h"
 #include "base/num.h"
 #include "claims/proxies.h"
 #include "claims/used_spares.h"
 #include "decant/log.h"
 #include "observe/snapshot.h"
-
-#define LIST_MS   10000u
-#define CANCEL_MS 300000u /* a volume may take long to be taken off */
 
 #define LOOK_MS   500u
 #define SETTLE_MS 1000u /* for the last Events */
@@ -27,10 +25,8 @@ struct agent {
 static void reconcile_agent(struct dc_view *view, const json_t *pod, void *state,
                             struct dc_outcome *out)
 {
-    const Decant__V1alpha1__ListFillsRequest req = DECANT__V1ALPHA1__LIST_FILLS_REQUEST__INIT;
     const struct dc_agent_answer *answer = dc_agent_answer(view);
-    const Decant__V1alpha1__ListFillsResponse *list =
-        answer ? (const void *)answer->reply : NULL;
+    const Decant__V1alpha1__ListFillsResponse *list = dc_get_listed_jobs(view);
     const struct dc_claims *c = view->context;
     struct agent *a = state;
     struct dc_agent_pod agent;
@@ -40,7 +36,7 @@ static void reconcile_agent(struct dc_view *view, const json_t *pod, void *state
         return;
     out->finished = true;
     if (!a->asked && dc_agent_pod_ready(pod, &agent))
-        dc_call_agent(out, c->agents, &agent, "ListFills", &req.base, LIST_MS);
+        dc_call_list_jobs((struct dc_job_call){c->agents, &agent, out});
     a->asked = true;
     if (answer && !list)
         dc_log_err(DC_LOG_WARN, "control", "an agent did not report its fills", &answer->err,
@@ -51,15 +47,13 @@ static void reconcile_agent(struct dc_view *view, const json_t *pod, void *state
         const char *id = list->fills[i]->fill_id;
 
         /* Exports have a controller of their own. */
-        if (strncmp(id, DC_EXPORT_ID_PREFIX, strlen(DC_EXPORT_ID_PREFIX)) != 0 &&
-            !dc_view_by_uid(view, DC_KUBE_PVC, id))
+        if (!dc_get_export_of_job(id) && !dc_view_by_uid(view, DC_KUBE_PVC, id))
             (void)json_object_set_new(a->orphans, id, json_integer(list->fills[i]->generation));
     }
 }
 
 static void cancel_orphans(void *context, const json_t *pod, void *state)
 {
-    Decant__V1alpha1__CancelFillRequest req = DECANT__V1ALPHA1__CANCEL_FILL_REQUEST__INIT;
     dc_autojson json_t *orphans = dc_steal(((struct agent *)state)->orphans);
     const struct dc_claims *c = context;
     struct dc_agent_pod agent;
@@ -71,9 +65,8 @@ static void cancel_orphans(void *context, const json_t *pod, void *state)
     json_object_foreach (orphans, id, generation) {
         dc_log(DC_LOG_INFO, "control", "cancelling an orphaned fill", {"fill", id},
                {"node", agent.node});
-        req.fill_id = (char *)(uintptr_t)id;
-        req.generation = json_integer_value(generation);
-        dc_agents_notify(c->agents, &agent, "CancelFill", &req.base, CANCEL_MS);
+        dc_call_cancel_job((struct dc_job_call){c->agents, &agent, NULL}, id,
+                           json_integer_value(generation), false);
     }
 }
 

@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 
+#include "agents/job_calls.h"
 #include "agents/new_volume.h"
 #include "agents/volume_message.h"
 #include "exports/layout.h"
@@ -13,21 +14,13 @@
 #include "exports/volume.h"
 
 #define START_MS 15000u
-/* A volume may take long to be taken off. */
-#define STOP_MS 300000u
 
 /* After so long without an answer, people are told, and a worker pod is replaced: its certificate may be of an authority that is gone. */
 #define SILENT_S 60
 
-static void call_agent(const struct dc_view *v, const struct dc_agent_pod *agent,
-                       enum dc_ex_step step, const char *method,
-                       const ProtobufCMessage *request, struct dc_outcome *out)
+static struct dc_agents *get_agents(const struct dc_view *v)
 {
-    const struct dc_ex_context *c = v->context;
-
-    out->step = (int)step;
-    dc_call_agent(out, c->agents, agent, method, request,
-                  step == DC_EX_STEP_STOP ? STOP_MS : START_MS);
+    return ((const struct dc_ex_context *)v->context)->agents;
 }
 
 /* --- Starting --- */
@@ -54,11 +47,12 @@ void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
     request->volume = &message.volume;
     if (!volume->observed.node[0]) /* it may be another agent */
         volume->memory->released = false;
+    out->step = DC_EX_STEP_START;
     if (volume->memory->released)
         dc_ex_released_start(x->view, &volume->agent, request, START_MS, out);
     else
-        call_agent(x->view, &volume->agent, DC_EX_STEP_START, "StartExport", &request->base,
-                   out);
+        dc_call_agent(out, get_agents(x->view), &volume->agent, "StartExport", &request->base,
+                      START_MS);
     dc_volume_message_done(&message);
 }
 
@@ -153,18 +147,14 @@ void dc_ex_note_content(struct dc_ex_memory *m, const Decant__V1alpha1__ExportSt
 void dc_ex_stop(struct dc_view *v, const struct dc_agent_pod *agent, const char *id,
                 int64_t generation, bool is_deleted, struct dc_outcome *out)
 {
-    Decant__V1alpha1__CancelFillRequest request = DECANT__V1ALPHA1__CANCEL_FILL_REQUEST__INIT;
-
-    request.fill_id = dc_ex_borrow(id);
-    request.generation = generation;
-    request.abandons = is_deleted;
-    call_agent(v, agent, DC_EX_STEP_STOP, "CancelFill", &request.base, out);
+    out->step = DC_EX_STEP_STOP;
+    dc_call_cancel_job((struct dc_job_call){get_agents(v), agent, out}, id, generation,
+                       is_deleted);
 }
 
 bool dc_ex_note_stop(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
                      struct dc_outcome *out)
 {
-    Decant__V1alpha1__ReleaseFillRequest request = DECANT__V1ALPHA1__RELEASE_FILL_REQUEST__INIT;
     const struct dc_agent_answer *answer = dc_agent_answer(v);
     const json_t *server = dc_ex_server(export, memories->turn);
     struct dc_ex_memory *m = &memories->all[memories->turn];
@@ -183,8 +173,8 @@ bool dc_ex_note_stop(struct dc_view *v, const json_t *export, struct dc_ex_memor
     if (memories->by_worker || !dc_agent_pod_on(v, dc_json_str(server, "bundle"),
                                                 dc_json_text_or_empty(server, "node"), &agent))
         return false;
-    request.fill_id = dc_ex_borrow(dc_ex_volume_id(export, memories->turn, id));
-    /* Its answer does not matter: an agent also forgets by itself. */
-    call_agent(v, &agent, DC_EX_STEP_NONE, "ReleaseFill", &request.base, out);
+    out->step = DC_EX_STEP_NONE; /* The answer does not matter. */
+    dc_call_release_job((struct dc_job_call){get_agents(v), &agent, out},
+                        dc_ex_volume_id(export, memories->turn, id));
     return true;
 }

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agents/job_calls.h"
 #include "base/num.h"
 #include "decant/log.h"
 #include "exports/layout.h"
@@ -16,7 +17,6 @@
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
 
-#define LIST_MS 10000u
 /* An agent is asked when it becomes ready, and then so often: a call to let go may have been lost. */
 #define SEARCH_MS (3600 * 1000u)
 /* A call that fails is repeated so often; the rest is left to the next search. */
@@ -185,10 +185,7 @@ static bool is_wanted(struct dc_view *v, const char *node, const char *id)
 
 static void list_orphans(struct dc_view *v, const struct dc_agent_pod *agent, struct state *s)
 {
-    const struct dc_agent_answer *answer = dc_agent_answer(v);
-    const Decant__V1alpha1__ListFillsResponse *list =
-        answer ? (const void *)answer->reply : NULL;
-    const size_t prefix = strlen(DC_EXPORT_ID_PREFIX);
+    const Decant__V1alpha1__ListFillsResponse *list = dc_get_listed_jobs(v);
     const char *node = agent->node;
     char bundle[DC_BUNDLE_SIZE];
 
@@ -197,23 +194,21 @@ static void list_orphans(struct dc_view *v, const struct dc_agent_pod *agent, st
     s->search_ms = v->now_ms + SEARCH_MS;
     for (size_t i = 0; list && i < list->n_fills; i++) {
         const Decant__V1alpha1__FillStatus *fill = list->fills[i];
+        const char *export = dc_get_export_of_job(fill->fill_id);
 
-        if (strncmp(fill->fill_id, DC_EXPORT_ID_PREFIX, prefix) != 0 ||
-            fill->phase == DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED ||
-            fill->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED ||
-            is_wanted(v, node, fill->fill_id + prefix))
+        if (!export || fill->phase == DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED ||
+            fill->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED || is_wanted(v, node, export))
             continue;
-        dc_log(DC_LOG_INFO, "exports", "ending an orphaned export",
-               {"export", fill->fill_id + prefix}, {"node", node});
+        dc_log(DC_LOG_INFO, "exports", "ending an orphaned export", {"export", export},
+               {"node", node});
         add_unwanted(s, dc_pod_bundle(agent->pod, bundle), node, fill->fill_id,
-                     fill->generation, !find_export(v, fill->fill_id + prefix));
+                     fill->generation, !find_export(v, export));
     }
 }
 
 static void reconcile_orphans(struct dc_view *v, const json_t *pod, void *state,
                               struct dc_outcome *out)
 {
-    Decant__V1alpha1__ListFillsRequest request = DECANT__V1ALPHA1__LIST_FILLS_REQUEST__INIT;
     const struct dc_ex_context *c = v->context;
     struct state *s = state;
     struct dc_agent_pod agent;
@@ -227,7 +222,7 @@ static void reconcile_orphans(struct dc_view *v, const json_t *pod, void *state,
     if (!dc_agents_take_turn(c->agents, v, &s->turn_ms, out))
         return;
     out->step = DC_EX_STEP_LIST;
-    dc_call_agent(out, c->agents, &agent, "ListFills", &request.base, LIST_MS);
+    dc_call_list_jobs((struct dc_job_call){c->agents, &agent, out});
 }
 
 const struct dc_reconciler dc_ex_orphan_reconciler = {
