@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/worker_launch.c - signs a worker's certificate, and creates its Secret and its pod. */
+/* agents/worker_launch.c - creates a worker's second PV, its certificate and its pod. */
 #include "agents/worker_launch.h"
 
+#include "agents/pods.h"
 #include "runtime/certs/cert_secrets.h"
 #include "runtime/process/runtime.h"
+#include "runtime/storage/new_claim.h"
 
 /* The authority's key is in memory only for as long as one signature takes. */
 static int create_secret(struct dc_view *view, const struct dc_worker_spec *spec,
@@ -53,4 +55,34 @@ enum dc_launch_step dc_launch_worker(struct dc_view *view, const struct dc_worke
         return create_pod(view, spec, out, err) == 0 ? DC_LAUNCH_CREATE_POD : DC_LAUNCH_NONE;
     dc_read(out, DC_KUBE_SECRET, view->config->ns, DC_CA_SECRET);
     return DC_LAUNCH_READ_AUTHORITY;
+}
+
+int dc_launch_second_volume(struct dc_view *view,
+                            const struct dc_second_volume_request *request,
+                            struct dc_outcome *out, struct dc_err *err)
+{
+    const struct dc_second_volume_spec *spec = &request->spec;
+    dc_autojson json_t *object = NULL;
+
+    if (!request->volume) {
+        if (dc_second_volume_make(spec, &object, err) != 0)
+            return -1;
+        dc_create(out, DC_KUBE_PV, dc_steal(object));
+        return 0;
+    }
+    if (dc_second_volume_make_claim(spec, &object, err) != 0)
+        return -1;
+    if (request->labels_claim && !dc_json_put(dc_json_at(object, "metadata.labels"),
+                                              spec->label, json_string(spec->value)))
+        return dc_fail(err, DC_NO_MEMORY, 0, "temporary PVC %s", spec->claim);
+    dc_create_claim(view, request->user, dc_steal(object), out);
+    return 0;
+}
+
+void dc_inspect_worker(struct dc_view *view, const json_t *pod, const json_t *template,
+                       struct dc_worker_report *ret)
+{
+    const bool waits = dc_worker_state_of(pod) == DC_WORKER_WAITS;
+
+    dc_worker_report(pod, template, waits ? dc_latest_problem(view, pod) : NULL, ret);
 }

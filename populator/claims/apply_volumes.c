@@ -260,24 +260,17 @@ void dc_run_create_copy_source(struct dc_action_run *run)
         create_claim(run, claim, has_keys || proxy.has_unique_name ? &proxy : NULL);
 }
 
-/* The PersistentVolume first: whatever a crash leaves, its label or the claim's name says for whom it was. */
 void dc_run_create_second_volume(struct dc_action_run *run)
 {
     const char *uid = run->entry->uid;
     char claim[DC_SHARED_SNAPSHOT_NAME_SIZE];
-    const struct dc_second_volume_spec spec = {
-        run->s->origin_volume, run->view->config->volumes_ns, dc_copy_source_name(uid, claim),
-        DC_LABEL_CLAIM_UID, uid};
-    bool has_volume = run->s->second_volume;
-    json_t *object = NULL;
+    const struct dc_second_volume_request request = {
+        .spec = {run->s->origin_volume, run->view->config->volumes_ns,
+                 dc_copy_source_name(uid, claim), DC_LABEL_CLAIM_UID, uid},
+        .volume = run->s->second_volume,
+        .user = run->s->claim};
 
-    if ((has_volume ? dc_second_volume_make_claim
-                    : dc_second_volume_make)(&spec, &object, &run->out->failure) != 0)
-        return;
-    if (has_volume)
-        dc_create_claim(run->view, run->s->claim, object, run->out);
-    else
-        dc_create(run->out, DC_KUBE_PV, object);
+    (void)dc_launch_second_volume(run->view, &request, run->out, &run->out->failure);
 }
 
 /* --- Worker pods --- */

@@ -11,6 +11,7 @@
 
 #include "agents/pods.h"
 #include "agents/worker.h"
+#include "agents/worker_launch.h"
 #include "agents/zones.h"
 #include "base/num.h"
 #include "base/text/json.h"
@@ -108,7 +109,7 @@ static void observe_state(struct dc_view *view, struct dc_observation *s, const 
     struct dc_obs_worker *w = &s->observed.worker;
     struct dc_worker_report report;
 
-    dc_worker_report(pod, s->template, dc_latest_problem(view, pod), &report);
+    dc_inspect_worker(view, pod, s->template, &report);
     w->state = report.state;
     w->outdated = report.outdated;
     if (report.reason[0])

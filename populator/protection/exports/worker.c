@@ -76,10 +76,8 @@ static void observe_pod(struct dc_view *v, struct dc_ex_volume *volume)
     const json_t *pod = volume->worker.pod;
     struct dc_ex_worker *w = &volume->observed.worker;
     struct dc_worker_report *report = &volume->worker.report;
-    const char *problem =
-        dc_worker_state_of(pod) == DC_WORKER_WAITS ? dc_latest_problem(v, pod) : "";
 
-    dc_worker_report(pod, dc_worker_template(v), problem[0] ? problem : NULL, report);
+    dc_inspect_worker(v, pod, dc_worker_template(v), report);
     w->state = report->state;
     w->outdated = report->outdated;
     w->reason = report->reason;
@@ -191,24 +189,18 @@ static int create_reader(struct dc_view *v, struct dc_ex_volume *volume, struct 
 static int create_next(const struct dc_ex_export *x, struct dc_ex_volume *volume,
                        struct dc_outcome *out, struct dc_err *err)
 {
-    const struct dc_second_volume_spec spec = {volume->volume, x->view->config->volumes_ns,
-                                               volume->id, DC_LABEL_EXPORT_UID,
-                                               dc_uid(x->object)};
-    dc_autojson json_t *body = NULL;
+    const struct dc_second_volume_request request = {
+        .spec = {volume->volume, x->view->config->volumes_ns, volume->id, DC_LABEL_EXPORT_UID,
+                 dc_uid(x->object)},
+        .volume = volume->worker.volume,
+        .user = volume->claim,
+        .labels_claim = true};
 
     if (volume->worker.claim)
         return create_reader(x->view, volume, out, err);
-    if ((volume->worker.volume ? dc_second_volume_make_claim(&spec, &body, err)
-                               : dc_second_volume_make(&spec, &body, err)) != 0)
+    if (dc_launch_second_volume(x->view, &request, out, err) != 0)
         return -1;
-    if (!dc_json_put(dc_json_at(body, "metadata.labels"), DC_LABEL_EXPORT_UID,
-                     json_string(spec.value)))
-        return dc_fail(err, DC_NO_MEMORY, 0, "hidden claim %s", volume->id);
     out->step = DC_EX_STEP_WORKER;
-    if (volume->worker.volume)
-        dc_create_claim(x->view, volume->claim, dc_steal(body), out);
-    else
-        dc_create(out, DC_KUBE_PV, dc_steal(body));
     return 0;
 }
 
