@@ -248,20 +248,11 @@ static void reuse_volume(struct dc_action_run *run)
     dc_patch(run->out, DC_KUBE_PV, run->s->volume, &patch);
 }
 
-static void release_fill_later(struct dc_action_run *run)
-{
-    const struct dc_obs_hidden_claim *hidden = &run->s->observed.hidden;
-
-    (void)dc_text_set(&run->entry->last.release_by, run->s->bundle);
-    if (!dc_writer_is_pod(hidden->route.writer) && (hidden->volume_name[0] || hidden->awaits))
-        (void)dc_text_set(&run->entry->last.release_on, hidden->node);
-}
-
 static void release_hidden_claim(struct dc_action_run *run)
 {
     json_t *ops = NULL;
 
-    release_fill_later(run);
+    dc_release_fill_later(run);
     if (dc_hidden_claim_release(run->s->hidden, run->action->unused, &ops,
                                 &run->out->failure) == 0)
         dc_add_patch(run->out, DC_KUBE_PVC, run->s->hidden, ops);
@@ -285,7 +276,7 @@ static void delete_hidden_claim(struct dc_action_run *run)
                                   : "");
     (void)dc_text_set(&e->last.rejected, a->rejects ? s->observed.hidden.node : "");
     if (!s->observed.hidden.finalizer)
-        release_fill_later(run); /* no later action will */
+        dc_release_fill_later(run); /* no later action will */
     dc_destroy_claim(run->out, s->hidden, s->volume, dc_evidence_to_release(run->view, s));
 }
 

@@ -64,6 +64,8 @@ void dc_run_start_fill(struct dc_action_run *run);
 void dc_run_cancel_fill(struct dc_action_run *run);
 /* The answer to the last step of one of these. */
 void dc_take_agent_answer(struct dc_action_run *run, const struct dc_agent_answer *answer);
+/* Remembers the agent of the attempt, if it has one, for dc_release_fill(). */
+void dc_release_fill_later(struct dc_action_run *run);
 /* After a reconcile: have an agent forget an ended fill, if that is due. Not waited for. */
 void dc_release_fill(struct dc_claims *c, struct dc_entry *e);
 

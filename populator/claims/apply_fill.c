@@ -662,6 +662,15 @@ void dc_run_cancel_fill(struct dc_action_run *run)
         fail_call(run, &err);
 }
 
+void dc_release_fill_later(struct dc_action_run *run)
+{
+    const struct dc_obs_hidden_claim *hidden = &run->s->observed.hidden;
+
+    (void)dc_text_set(&run->entry->last.release_by, run->s->bundle);
+    if (!dc_writer_is_pod(hidden->route.writer) && (hidden->volume_name[0] || hidden->awaits))
+        (void)dc_text_set(&run->entry->last.release_on, hidden->node);
+}
+
 void dc_release_fill(struct dc_claims *c, struct dc_entry *e)
 {
     dc_autofree char *node = dc_steal(e->last.release_on);

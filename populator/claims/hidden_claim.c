@@ -99,20 +99,6 @@ static bool node_notes(json_t *notes, const char *node, const char *from)
            dc_json_put(notes, DC_NOTE_GENERATION, json_string("1"));
 }
 
-/* No node has to be chosen first where a pod fills: the first fill's record is complete here too. */
-static bool mode_notes(json_t *notes, const struct dc_hidden_claim_spec *spec)
-{
-    if (!dc_writer_is_pod(spec->route.writer))
-        return true;
-    if (spec->from && spec->from[0] &&
-        !dc_json_put(notes, DC_NOTE_FROM, json_string(spec->from)))
-        return false;
-    return dc_json_put(notes, DC_NOTE_MODE,
-                       json_string(spec->route.writer == DC_WRITER_TWO_WORKERS ? "workers"
-                                                                               : "worker")) &&
-           dc_json_put(notes, DC_NOTE_GENERATION, json_string("1"));
-}
-
 /* A driver that clones fills nothing; either way the source may be of one node. */
 static bool clone_notes(json_t *notes, const struct dc_hidden_claim_spec *spec)
 {
@@ -157,9 +143,8 @@ static json_t *make_annotations(const struct dc_hidden_claim_spec *spec)
                                   dc_json_text_or_empty(spec->claim, "metadata.name"))) ||
         !dc_json_put(notes, DC_NOTE_SOURCE, source_note(spec)) ||
         !dc_json_put(notes, DC_NOTE_ATTEMPT, json_sprintf("%u", spec->attempt)) ||
-        !dc_json_put(notes, DC_NOTE_ROUTE, dc_route_format(spec->route)) ||
         !node_notes(notes, spec->node, spec->from) || !clone_notes(notes, spec) ||
-        !mode_notes(notes, spec) || !volume_notes(notes, spec) ||
+        !dc_route_write(notes, spec->route, spec->from) || !volume_notes(notes, spec) ||
         !spare_notes(notes, spec->spare))
         return NULL;
     if (spec->bundle && !dc_json_put(notes, DC_NOTE_BUNDLE, json_string(spec->bundle)))

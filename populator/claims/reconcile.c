@@ -28,6 +28,7 @@
 #include "claims/uploads.h"
 #include "claims/worker_share.h"
 #include "decant/log.h"
+#include "observe/fillers.h"
 #include "observe/observe.h"
 #include "observe/placement.h"
 #include "observe/shortage.h"
@@ -89,7 +90,7 @@ static void report_status(const struct dc_action_run *run, const struct dc_actio
     const struct dc_obs_hidden_claim *p = &s->observed.hidden;
     const struct dc_entry *e = run->entry;
     const struct dc_status_facts facts = {
-        .node = dc_writer_is_pod(p->route.writer) ? s->observed.worker.node : p->node,
+        .node = dc_get_writer_node(&s->observed),
         .digest = p->populated[0] ? p->populated
                                   : dc_text(dc_json_annotation(s->volume, DC_NOTE_POPULATED)),
         .is_digest_inherited = dc_hidden_claim_inherits_digest(s->hidden) ||

@@ -11,6 +11,7 @@
 #include "base/num.h"
 #include "base/text/secret_text.h"
 #include "decant/log.h"
+#include "observe/fillers.h"
 #include "runtime/frame/health.h"
 
 #define RETRY_MS  3000u
@@ -150,9 +151,7 @@ static void find_target(struct dc_view *view, const struct dc_observation *s,
                                      .pod = dc_writer_is_pod(p->route.writer) && !passing,
                                      .passing = passing};
     (void)snprintf(ret->node, sizeof ret->node, "%s",
-                   ret->pod  ? s->observed.worker.node
-                   : passing ? l->node
-                             : p->node);
+                   passing ? l->node : dc_get_writer_node(&s->observed));
     if (ret->node[0] && !ret->pod && dc_agent_pod_on(view, s->bundle, ret->node, &pod))
         dc_agent_target(&pod, ret->agent);
 }

@@ -164,6 +164,11 @@ void dc_observe_worker(struct dc_view *view, struct dc_entry *e, struct dc_obser
     w->deleting = w->deleting && (!export_pod || dc_json_is_deleting(export_pod));
 }
 
+const char *dc_get_writer_node(const struct dc_observed *o)
+{
+    return dc_writer_is_pod(o->hidden.route.writer) ? o->worker.node : o->hidden.node;
+}
+
 /* --- Agents and nodes --- */
 
 /*

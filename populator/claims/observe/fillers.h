@@ -10,3 +10,6 @@ bool dc_worker_has_volume(const json_t *pod, const char *hidden_uid);
 void dc_observe_worker(struct dc_view *view, struct dc_entry *e, struct dc_observation *s);
 /* After everything else. */
 void dc_observe_nodes(struct dc_view *view, struct dc_entry *e, struct dc_observation *s);
+
+/* The node on which the volume is written, or "" if that is not known yet. */
+const char *dc_get_writer_node(const struct dc_observed *o);

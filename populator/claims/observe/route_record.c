@@ -25,10 +25,20 @@ static const char *const storages[] = {[DC_STORAGE_UNKNOWN] = "unknown",
                                        [DC_STORAGE_SHARED] = "shared",
                                        NULL};
 
-json_t *dc_route_format(struct dc_route route)
+bool dc_route_write(json_t *annotations, struct dc_route route, const char *waiting_node)
 {
-    return json_sprintf("%s/%s/%s", supplies[route.supply], writers[route.writer],
-                        storages[route.storage]);
+    if (!dc_json_put(annotations, DC_NOTE_ROUTE,
+                     json_sprintf("%s/%s/%s", supplies[route.supply], writers[route.writer],
+                                  storages[route.storage])))
+        return false;
+    if (!dc_writer_is_pod(route.writer))
+        return true;
+    if (dc_text(waiting_node)[0] &&
+        !dc_json_put(annotations, DC_NOTE_FROM, json_string(waiting_node)))
+        return false;
+    /* The scheduler chooses a pod's node, so its first generation can be recorded at once. */
+    return dc_json_put(annotations, DC_NOTE_MODE, json_string(writers[route.writer])) &&
+           dc_json_put(annotations, DC_NOTE_GENERATION, json_string("1"));
 }
 
 /* Advances *text past its next word, and sets *ret to that word's index in names. */

@@ -9,7 +9,11 @@
 
 #define DC_NOTE_ROUTE DC_PREFIX "route"
 
-json_t *dc_route_format(struct dc_route route);
+/*
+ * Records the route in the annotations of a new temporary PVC. waiting_node is where an agent waits
+ * for an upload in place of a worker pod, or NULL or "". Returns false without memory.
+ */
+bool dc_route_write(json_t *annotations, struct dc_route route, const char *waiting_node);
 
 /* Reads the route of s->hidden. For a PVC of an older release, it is derived from other annotations. */
 struct dc_route dc_route_read(struct dc_view *view, const struct dc_observation *s);
