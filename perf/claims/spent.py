@@ -16,6 +16,7 @@ import time
 TICKS = os.sysconf("SC_CLK_TCK")
 COUNTED = re.compile(r"^(apiserver_request_total|etcd_disk_wal_fsync_duration_seconds_count|"
                      r"etcd_requests_total)(?:\{(.*)\})? (\S+)$")
+WRITES = ("POST", "PUT", "PATCH", "APPLY", "DELETE")
 FIGURES = ("seconds until all are Bound", "claims a second", "p50 s", "p99 s")
 LEAST = {"CPU ms for each": 0.1, "requests for each": 0.2}  # what stays below is left out
 
@@ -39,6 +40,8 @@ def read_metrics(text: str, counted: dict[str, float]) -> None:
         if name == "apiserver_request_total":
             what = label["resource"] + ("/" + label["subresource"] if label["subresource"] else "")
             name = f"{label['verb'].lower()} {what}"
+            if label["verb"] in WRITES and what != "leases":
+                counted["all writes, without leases"] += float(found[3])
         elif name == "etcd_requests_total":
             name = f"etcd: {label['operation']}"
         else:
