@@ -130,7 +130,9 @@ class Pod:
         devices = [d["name"] for d in container.get("volumeDevices", ())]
         for name, file in files.items():
             target = self.attach(name, file, name in devices)
-            if name in OPTIONS:
+            if "--lend" in container["args"]:
+                self.targets["--volume"] = target
+            elif name in OPTIONS:
                 self.targets[OPTIONS[name]] = target
             else:
                 self.share(container, name, target)

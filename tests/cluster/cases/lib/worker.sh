@@ -33,7 +33,7 @@ worker_kubelet()
 {
     python3 "$REPO/tests/cluster/cases/lib/kubelet.py" --data "$WORKER_HOME/csi-data" \
         "$CLUSTER_DIR/node-1/csi-data" \
-        --work "$WORKER_HOME/pods" --program "$REPO/build/bin/decant-node" \
+        --work "$WORKER_HOME/pods" --program "${WORKER_PROGRAM:-$REPO/build/bin/decant-node}" \
         --hold "$WORKER_HOME/hold" >"$CLUSTER_DIR/log/worker-kubelet.log" 2>&1 &
     FOREIGN_PIDS+=($!)
 }
