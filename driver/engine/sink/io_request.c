@@ -24,6 +24,15 @@
 /* Signals and a short lack of memory pass with a few. Any more would only spin. */
 #define REFUSALS_MAX 100u
 
+/*
+ * A region is dense after 1 MiB of data, if that is over a ninth of what was read. Each further
+ * byte of data then saves reading 16, so reads and writes add up to about 1.1 times the size
+ * at most.
+ */
+#define DATA_WEIGHT 8u
+#define DENSE_SCORE (DATA_WEIGHT * DC_MIB)
+#define BLIND_RATIO 16u
+
 uint64_t io_request_zero_pace(uint64_t bytes, uint64_t took_ns)
 {
     if (took_ns < ZERO_FAST_NS)
@@ -88,6 +97,35 @@ static uint64_t find_run_end(const struct io_request *s, uint64_t at, bool zero)
     return at;
 }
 
+static void survey_read(const struct io_request *s)
+{
+    struct io_survey *v = s->survey;
+    uint64_t data = 0;
+
+    for (uint64_t at = s->buf_at; at < s->buf_end;) {
+        const uint64_t from = find_run_end(s, at, true);
+
+        at = find_run_end(s, from, false);
+        data += at - from;
+    }
+    v->score = DC_MIN(v->score + DATA_WEIGHT * data, 2 * DENSE_SCORE);
+    v->score -= DC_MIN(v->score, s->buf_end - s->buf_at - data);
+    if (v->score >= DENSE_SCORE)
+        v->blind_bytes += BLIND_RATIO * data;
+}
+
+/* A write in the middle of a chunk could uncover old data in the part that was read as zeros. */
+static bool take_blind_piece(struct io_request *s)
+{
+    const uint64_t len = s->buf_end - s->buf_at;
+
+    s->is_blind = s->survey && s->survey->blind_bytes >= len &&
+                  (s->is_blind || (s->off + s->done) % s->chunk == 0);
+    if (s->is_blind)
+        s->survey->blind_bytes -= len;
+    return s->is_blind;
+}
+
 /* The buffer has nothing more to say: it stands for the next piece, which is on one side of a chunk's border. */
 static void plan_piece(struct io_request *s, uint64_t buf_bytes)
 {
@@ -105,7 +143,7 @@ static void plan_piece(struct io_request *s, uint64_t buf_bytes)
     s->how = IO_READ;
     s->buf_at = s->done;
     s->buf_end = s->done + DC_MIN(border - at, buf_bytes);
-    if (!whole)
+    if (!whole || take_blind_piece(s))
         plan_write(s, s->buf_end);
 }
 
@@ -124,6 +162,8 @@ static void take_read(struct io_request *s, bool complete)
         plan_write(s, s->buf_end);
         return;
     }
+    if (s->survey)
+        survey_read(s);
     s->how = IO_WRITE_ZEROS;
     s->zeros_end = s->done;
 }

@@ -6,7 +6,9 @@
  * chunks are treated so. A thin pool that does not clear new chunks (lvcreate --zero n) shows zeros until the first
  * write into a chunk, and old data in the rest of it from then on; so zeros that share a chunk with anything else are written.
  *
- * So are they where a device zeroes by command, but discards in large granules: some
+ * Reading is wasted where most of it finds data. There, only samples are read: struct io_survey.
+ *
+ * Edges are also written where a device zeroes by command, but discards in large granules: some
  * acknowledge the command for a part of a granule, and keep the old data.
  */
 #pragma once
@@ -27,6 +29,17 @@ enum io_request_how {
     IO_FLUSH,       /* no bytes: what is written becomes durable             */
 };
 
+/* What the requests of one thread have found where they read before zeroing. */
+struct io_survey {
+    uint64_t score;       /* Data raises it, and zeros lower it. */
+    uint64_t blind_bytes; /* So many zeros are written before the next read. */
+};
+
+static inline struct io_survey io_survey_begin(const struct dc_target *t)
+{
+    return (struct io_survey){.blind_bytes = t->zeroes_blindly ? UINT64_MAX / 2 : 0};
+}
+
 struct io_request {
     struct io_request *next;
     struct dc_link link; /* on its way to a thread, and back */
@@ -44,6 +57,8 @@ struct io_request {
     unsigned refusals;        /* results in a row that have moved nothing */
     uint64_t buf_at, buf_end; /* READ, WRITE_ZEROS: the bytes of len that buf stands for */
     uint64_t zeros_end;       /* WRITE_ZEROS: of these, where the ones end that are written */
+    struct io_survey *survey; /* NULL: all whole chunks are read */
+    bool is_blind;            /* the latest piece was written without a read */
     uint64_t ready_ns;        /* since when the request waits or is at work         */
 };
 

@@ -24,11 +24,12 @@ struct dc_target {
     uint32_t
         chunk; /* bytes that a thin device allocates at once, a multiple of 64 KiB; 0: a file */
     bool device;
-    bool direct;        /* opened with O_DIRECT; but see dc_target_leave_direct()            */
-    bool zeroes_chunks; /* it is asked to zero whole chunks only: see io_request.h        */
-    bool reads_zero;    /* what is not written reads as zeros: a new file or volume */
-    bool keep_space;    /* zeroing does not give back the space that was taken beforehand    */
-    bool feigns_space;  /* only a write takes space: DC_FS_FEIGNS_SPACE */
+    bool direct;         /* opened with O_DIRECT; but see dc_target_leave_direct()            */
+    bool zeroes_chunks;  /* it is asked to zero whole chunks only: see io_request.h        */
+    bool reads_zero;     /* what is not written reads as zeros: a new file or volume */
+    bool keep_space;     /* zeroing does not give back the space that was taken beforehand    */
+    bool zeroes_blindly; /* zeros are written without reading first */
+    bool feigns_space;   /* only a write takes space: DC_FS_FEIGNS_SPACE */
 };
 
 /*

@@ -159,8 +159,11 @@ static int put_buffer(struct dc_target_copy *r, char *buf, uint64_t off, uint64_
 static int piece_copy(struct dc_target_copy *r, char *buf, uint64_t off, uint64_t len,
                       struct dc_target_copy_end *end)
 {
-    struct io_request zeros = {
-        .buf = buf + DC_TARGET_COPY_BUFFER, .chunk = r->to.chunk, .zero_most = IO_ZERO_FIRST};
+    struct io_survey survey = io_survey_begin(&r->to);
+    struct io_request zeros = {.buf = buf + DC_TARGET_COPY_BUFFER,
+                               .chunk = r->to.chunk,
+                               .zero_most = IO_ZERO_FIRST,
+                               .survey = &survey};
 
     for (uint64_t at = 0, n; at < len && !atomic_load(&r->cancelled); at += n) {
         n = DC_MIN(len - at, DC_TARGET_COPY_BUFFER);

@@ -114,6 +114,7 @@ static void target_take(struct write_buffers *w, const struct dc_target *t,
     w->chunk = t->chunk;
     w->zeroes_chunks = t->zeroes_chunks;
     w->reads_zero = t->reads_zero;
+    w->survey = io_survey_begin(t);
     w->zero_how = io_request_first_way(t);
 }
 
@@ -144,7 +145,7 @@ int write_buffers_init(struct write_buffers *w, const struct dc_sink_ops *ops,
     /* Where there are large pages, a request is one piece of memory and not 64. */
     (void)madvise(mem, w->mem_bytes, MADV_HUGEPAGE);
     for (unsigned i = w->n_slots; i-- > 0;) {
-        w->slot[i] = (struct io_request){.index = i, .chunk = w->chunk};
+        w->slot[i] = (struct io_request){.index = i, .chunk = w->chunk, .survey = &w->survey};
         if (!w->buffer_owner)
             w->slot[i].buf = w->mem + i * w->slot_bytes;
         slot_free(w, &w->slot[i]);

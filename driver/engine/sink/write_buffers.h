@@ -55,6 +55,7 @@ struct write_buffers {
     enum { SYNC_IDLE, SYNC_AHEAD, SYNC_ASKED, SYNC_OK, SYNC_BAD } sync;
     int sync_res;
     struct write_buffers_load load;
+    struct io_survey survey;
 };
 
 static inline struct write_buffers *write_buffers_of(struct dc_sink *k)

@@ -84,11 +84,11 @@ static void zeros_go_as_fast_as_they_can(void **state)
 }
 
 /* A thin pool that does not clear its chunks: the first write into one shows what was there before. */
-enum { GRANULE = 64 * 1024, CHUNK = 3 * GRANULE, CHUNKS = 8, OLD = 0x5a };
+enum { GRANULE = 64 * 1024, CHUNK = 3 * GRANULE, CHUNKS = 256, OLD = 0x5a };
 static struct {
     char bytes[CHUNKS * CHUNK];
     bool allocated[CHUNKS], unreadable;
-    uint64_t written;
+    uint64_t written, read;
 } pool;
 
 static void pool_write(uint64_t off, const void *data, uint64_t len)
@@ -109,9 +109,10 @@ static void pool_zero(uint64_t off, uint64_t len, uint64_t buf_bytes)
     enum io_request_next next = IO_RESUBMIT;
     struct dc_err err = {0};
 
+    s.survey = &(struct io_survey){0};
     memset(buf, 'd', sizeof buf);
     s.how = io_request_next_way(&s);
-    for (int i = 0; i < 10000 && next == IO_RESUBMIT; i++) {
+    for (int i = 0; i < 100000 && next == IO_RESUBMIT; i++) {
         io_request_plan_zeros(&s, buf_bytes);
         uint64_t n = io_request_bytes(&s, buf_bytes);
         int res = (int)n;
@@ -125,6 +126,7 @@ static void pool_zero(uint64_t off, uint64_t len, uint64_t buf_bytes)
             memcpy(io_request_from(&s), pool.bytes + off + s.done, n);
         else
             pool_write(off + s.done, io_request_from(&s), (uint64_t)(res = DC_MIN(res, 20480)));
+        pool.read += s.how == IO_READ && res > 0 ? n : 0;
         next = io_request_advance(&s, res, n, &err);
     }
     assert_int_equal(next, IO_DONE);
@@ -160,12 +162,40 @@ static void what_cannot_be_read_is_written(void **state)
     assert_true(dc_all_zero(pool.bytes, sizeof pool.bytes));
 }
 
+static void dense_data_is_not_both_read_and_written(void **state)
+{
+    (void)state;
+    for (size_t step = 1; step <= 16; step *= 2) {
+        memset(&pool, 0, sizeof pool);
+        for (size_t i = 0; i < CHUNKS; i += step)
+            pool_write(i * CHUNK, "d", 1);
+        pool.written = 0;
+        pool_zero(0, sizeof pool.bytes, 4 * GRANULE);
+        assert_true(dc_all_zero(pool.bytes, sizeof pool.bytes));
+        assert_in_range(pool.read + pool.written, 0, sizeof pool.bytes * 115 / 100);
+    }
+    assert_int_equal(pool.written, sizeof pool.bytes / 16);
+}
+
+static void space_after_dense_data_stays_thin(void **state)
+{
+    (void)state;
+    memset(&pool, 0, sizeof pool);
+    for (size_t i = 0; i < CHUNKS / 4; i++)
+        pool_write(i * CHUNK, "d", 1);
+    pool_zero(0, sizeof pool.bytes, 4 * GRANULE);
+    assert_true(dc_all_zero(pool.bytes, sizeof pool.bytes));
+    assert_true(dc_all_zero(pool.allocated + CHUNKS / 2, CHUNKS / 2));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(results),
         cmocka_unit_test(only_what_is_not_zero_is_written),
         cmocka_unit_test(what_cannot_be_read_is_written),
+        cmocka_unit_test(dense_data_is_not_both_read_and_written),
+        cmocka_unit_test(space_after_dense_data_stays_thin),
         cmocka_unit_test(requests_are_bounded),
         cmocka_unit_test(zeros_go_as_fast_as_they_can),
     };
