@@ -69,7 +69,8 @@
     X(directory_mode, OWN)   \
     X(reads_as_zeros, OWN)   \
     X(sums_content, CONTENT) \
-    X(volume_bytes, OWN)
+    X(volume_bytes, OWN)     \
+    X(zero_limit, OWN)
 
 /*
  * The compiler counts the members against one zero for each row. A check of the size would

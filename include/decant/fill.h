@@ -92,6 +92,12 @@ struct dc_fill_spec {
      * all storage enforces it: DC_NO_SPACE. 0: the file system alone decides.
      */
     uint64_t volume_bytes;
+    /*
+     * DEVICE: space beyond the image is zeroed only up to this offset, a multiple of 4096, and
+     * holes are zeroed without being read first. Unlike keep_tail, this promises nothing about
+     * the rest of the device, so downloads can be shared. 0: up to the end of the device.
+     */
+    uint64_t zero_limit;
 };
 
 struct dc_fill_events {

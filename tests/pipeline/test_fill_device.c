@@ -162,6 +162,35 @@ static void the_tail_is_zeroed_in_pieces_unless_it_is_known_to_be(void **state)
     t_device_close(&d);
 }
 
+static void zeroing_ends_at_the_limit_or_with_the_image(void **state)
+{
+    struct t_device d;
+    struct t_fill t;
+
+    (void)state;
+    if (!t_device_open(&d, DEVICE_BYTES, 512))
+        skip();
+    for (size_t len = 777; len < DEVICE_BYTES; len += 5 * DC_MIB) {
+        char *image = t_image_new(len, true);
+        const struct t_reply reply = {.body = image, .len = len};
+        struct t_server *s = t_server_start(&reply, 1);
+        struct dc_fill_spec spec = spec_of(t_server_url(s, "/x"), d.path);
+        const uint64_t end = DC_MAX(dc_align_up(len, 512), DC_MIB);
+        unsigned char next = 0;
+
+        t_device_dirty(&d);
+        spec.zero_limit = DC_MIB;
+        spec.verify = true;
+        t_fill_run(&t, &spec, DC_OK);
+        assert_int_equal(t.progress.verified, end);
+        assert_int_equal(pread(d.fd, &next, 1, (off_t)end), 1);
+        assert_int_equal(next, 0xa5);
+        t_server_stop(s);
+        free(image);
+    }
+    t_device_close(&d);
+}
+
 static void little_memory_is_enough(void **state)
 {
     struct t_device d;
@@ -434,6 +463,7 @@ int main(void)
         cmocka_unit_test(every_fragment),
         cmocka_unit_test(only_zeros),
         cmocka_unit_test(the_tail_is_zeroed_in_pieces_unless_it_is_known_to_be),
+        cmocka_unit_test(zeroing_ends_at_the_limit_or_with_the_image),
         cmocka_unit_test(little_memory_is_enough),
         cmocka_unit_test(too_large_is_refused_first),
         cmocka_unit_test(too_large_is_found_late),

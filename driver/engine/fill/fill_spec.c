@@ -28,6 +28,8 @@ static int target_check(const struct dc_fill_spec *spec, struct dc_err *err)
     if (spec->preallocate && spec->target == DC_TARGET_DIRECTORY)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "only files and block devices can be preallocated");
+    if (spec->zero_limit % 4096 != 0)
+        return dc_fail(err, DC_BAD_INPUT, 0, "zero_limit must be a multiple of 4096");
     if (spec->keep_tail && spec->target != DC_TARGET_DEVICE)
         return dc_fail(err, DC_BAD_INPUT, 0, "only block devices have a tail to be kept");
     if (spec->target == DC_TARGET_DIRECTORY && spec->journal_path)

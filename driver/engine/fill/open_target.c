@@ -53,6 +53,10 @@ static int target_open(struct dc_fill *f, bool keep)
         f->out.target.reads_zero = spec->reads_as_zeros && !keep;
         f->request.spec.reads_as_zeros = false; /* a fill that starts over opens it again */
         f->out.tail_end = spec->keep_tail ? 0 : f->out.target.size;
+        if (spec->zero_limit > 0) {
+            f->out.tail_end = DC_MIN(f->out.tail_end, spec->zero_limit);
+            f->out.target.zeroes_blindly = true;
+        }
     } else {
         f->out.limit = spec->max_bytes > 0 ? spec->max_bytes : INT64_MAX;
     }

@@ -524,8 +524,8 @@ static int verify_start(struct dc_fill *f)
         f->out.sink->block; /* sums are of these: they may be larger than the target's */
     f->verify.bytes = dc_align_up(f->image.bytes, f->out.sink->block);
     f->verify.bytes = DC_MIN(f->verify.bytes, f->out.target.size);
-    if (f->request.spec.verify && f->out.target.device && !f->request.spec.keep_tail)
-        f->verify.bytes = f->out.target.size;
+    if (f->request.spec.verify && f->out.target.device)
+        f->verify.bytes = DC_MAX(f->verify.bytes, f->out.tail_end);
     written_sum_all(&f->checkpoint.written, &want);
     return dc_readback_start(f->loop, &target, f->verify.bytes, f->source.unpack_bytes, &want,
                              &ev, &f->verify.readback, &f->err);
