@@ -44,6 +44,9 @@ int dc_csi_driver_init(struct dc_csi_driver *d, const char *name, const char *no
             node_id, TOPOLOGY_TEXT_MAX);
     *d = (struct dc_csi_driver){.name = name, .node_id = node_id, .default_fs = "ext4"};
     (void)snprintf(d->topology_key, sizeof d->topology_key, "topology.%s/node", name);
+    d->nodes[d->n_nodes++].driver = d;
+    (void)snprintf(d->nodes[0].id, sizeof d->nodes[0].id, "%s", node_id);
+    (void)pthread_mutex_init(&d->attach_slots, NULL);
     dc_volume_locks_init(&d->locks);
     dc_copy_jobs_init(&d->copies);
     return 0;
@@ -53,6 +56,7 @@ void dc_csi_driver_done(struct dc_csi_driver *d)
 {
     dc_copy_jobs_done(&d->copies);
     dc_volume_locks_done(&d->locks);
+    (void)pthread_mutex_destroy(&d->attach_slots);
     free(d->private);
 }
 
@@ -109,9 +113,9 @@ int dc_csi_caps(const struct dc_csi_driver *d, size_t n, Csi__V1__VolumeCapabili
     return 0;
 }
 
-Csi__V1__Topology *dc_csi_topology(const struct dc_csi_driver *d)
+Csi__V1__Topology *dc_csi_topology(const struct dc_csi_driver *d, const char *zone)
 {
-    const struct dc_kv here = {d->topology_key, d->node_id};
+    const struct dc_kv here = {d->topology_key, zone[0] ? zone : d->node_id};
     Csi__V1__Topology *t = dc_msg_new(&csi__v1__topology__descriptor);
     struct dc_err ignored = {0}; /* it can only be memory */
 
@@ -125,11 +129,59 @@ Csi__V1__Topology *dc_csi_topology(const struct dc_csi_driver *d)
     return t;
 }
 
-bool dc_csi_is_here(const struct dc_csi_driver *d, const Csi__V1__Topology *t)
+static bool matches_topology(const struct dc_csi_node *node, const Csi__V1__Topology *t)
 {
     for (size_t i = 0; i < t->n_segments; i++)
-        if (strcmp(t->segments[i]->key, d->topology_key) != 0 ||
-            strcmp(t->segments[i]->value, d->node_id) != 0)
+        if (strcmp(t->segments[i]->key, node->driver->topology_key) != 0 ||
+            strcmp(t->segments[i]->value, node->zone[0] ? node->zone : node->id) != 0)
             return false;
     return true;
+}
+
+const struct dc_csi_node *dc_csi_match_node(const struct dc_csi_driver *d,
+                                            const Csi__V1__Topology *t)
+{
+    for (size_t i = 0; i < d->n_nodes; i++)
+        if (matches_topology(&d->nodes[i], t))
+            return &d->nodes[i];
+    return NULL;
+}
+
+const struct dc_csi_node *dc_csi_find_node(const struct dc_csi_driver *d, const char *id)
+{
+    for (size_t i = 0; i < d->n_nodes; i++)
+        if (strcmp(d->nodes[i].id, id) == 0)
+            return &d->nodes[i];
+    return NULL;
+}
+
+static int add_peer(struct dc_csi_driver *d, const char *text, struct dc_err *err)
+{
+    struct dc_csi_node node = {.driver = d};
+    int socket_at = 0;
+
+    if (sscanf(text, "%63[^,],%63[^,],%n", node.id, node.zone, &socket_at) != 2 ||
+        !label_ok(node.id) || !label_ok(node.zone) || text[socket_at] != '/')
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--zone-node '%.200s': expected NAME,ZONE,/PATH.sock", text);
+    if (dc_csi_find_node(d, node.id))
+        return dc_fail(err, DC_BAD_INPUT, 0, "--zone-node: node %s is given twice", node.id);
+    node.socket = text + socket_at;
+    d->nodes[d->n_nodes++] = node;
+    return 0;
+}
+
+int dc_csi_set_zones(struct dc_csi_driver *d, const char *zone, const struct dc_opt_list *peers,
+                     struct dc_err *err)
+{
+    if (!zone)
+        return peers->n == 0 ? 0 : dc_fail(err, DC_BAD_INPUT, 0, "--zone-node requires --zone");
+    if (!label_ok(zone))
+        return dc_fail(err, DC_BAD_INPUT, 0, "--zone '%.100s': expected a label value", zone);
+    (void)snprintf(d->nodes[0].zone, sizeof d->nodes[0].zone, "%s", zone);
+    (void)snprintf(d->topology_key, sizeof d->topology_key, "topology.%s/zone", d->name);
+    for (size_t i = 0; i < peers->n; i++)
+        if (add_peer(d, peers->item[i], err) != 0)
+            return -1;
+    return 0;
 }

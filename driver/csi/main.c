@@ -23,7 +23,8 @@ static const char *const file_systems[] = {"ext4", "xfs"};
 
 struct settings {
     const char *endpoint, *node_id, *data_dir, *driver_name, *registration, *log_level;
-    struct dc_opt_list other_nodes;
+    const char *zone;
+    struct dc_opt_list other_nodes, zone_nodes;
     uint64_t max_volumes, delay_ms;
     bool attach_required, no_stage, no_block, no_recovery, no_topology;
     unsigned default_fs; /* index into file_systems */
@@ -68,6 +69,24 @@ static int start_server(const char *endpoint, const struct dc_rpc_service *servi
     return 0;
 }
 
+/* The socket of a further node. */
+struct peer_server {
+    struct dc_rpc_service services[2];
+    char *endpoint;
+    struct dc_rpc_server *server;
+};
+
+static int start_peer(struct dc_csi_node *node, struct peer_server *ret, struct dc_err *err)
+{
+    *ret = (struct peer_server){
+        .services = {{&csi__v1__identity__descriptor, dc_csi_identity_methods, node->driver},
+                     {&csi__v1__node__descriptor, dc_csi_node_methods, node}},
+        .endpoint = dc_asprintf(SCHEME "%s", node->socket)};
+    if (!ret->endpoint)
+        return dc_fail(err, DC_NO_MEMORY, 0, "endpoint");
+    return start_server(ret->endpoint, ret->services, DC_LEN(ret->services), &ret->server, err);
+}
+
 /* Serve until a signal says to stop. */
 static int serve_until_signal(const struct settings *s, struct dc_csi_driver *d,
                               const sigset_t *stop, struct dc_err *err)
@@ -76,10 +95,11 @@ static int serve_until_signal(const struct settings *s, struct dc_csi_driver *d,
         {&csi__v1__identity__descriptor, dc_csi_identity_methods, d},
         {&csi__v1__controller__descriptor, dc_csi_controller_methods, d},
         {&csi__v1__group_controller__descriptor, dc_csi_group_methods, d},
-        {&csi__v1__node__descriptor, dc_csi_node_methods, d},
+        {&csi__v1__node__descriptor, dc_csi_node_methods, &d->nodes[0]},
     };
     const struct dc_rpc_service registration[] = {dc_csi_registration_service(d)};
     struct dc_rpc_server *server = NULL, *registrar = NULL;
+    struct peer_server peers[DC_LEN(d->nodes)] = {0};
     int sig = 0;
 
     dc_autofree char *endpoint = dc_asprintf(SCHEME "%s", d->socket);
@@ -93,6 +113,8 @@ static int serve_until_signal(const struct settings *s, struct dc_csi_driver *d,
 
     /* Kubelet calls the driver as soon as it is told of it. */
     int rc = start_server(endpoint, csi, DC_LEN(csi), &server, err);
+    for (size_t i = 1; rc == 0 && i < d->n_nodes; i++)
+        rc = start_peer(&d->nodes[i], &peers[i], err);
     if (rc == 0 && told)
         rc = start_server(told, registration, 1, &registrar, err);
     if (rc == 0) {
@@ -103,6 +125,10 @@ static int serve_until_signal(const struct settings *s, struct dc_csi_driver *d,
         dc_log(DC_LOG_INFO, "csi", "stopping", {"signal", strsignal(sig)});
     }
     dc_rpc_server_stop(registrar, 0);
+    for (size_t i = 1; i < d->n_nodes; i++) {
+        dc_rpc_server_stop(peers[i].server, GRACE_MS);
+        free(peers[i].endpoint);
+    }
     dc_rpc_server_stop(server, GRACE_MS);
     return rc;
 }
@@ -111,7 +137,8 @@ static int run_driver(const struct settings *s, const sigset_t *stop, struct dc_
 {
     struct dc_csi_driver d;
 
-    if (dc_csi_driver_init(&d, s->driver_name, s->node_id, err) != 0)
+    if (dc_csi_driver_init(&d, s->driver_name, s->node_id, err) != 0 ||
+        dc_csi_set_zones(&d, s->zone, &s->zone_nodes, err) != 0)
         return -1;
     d.socket = socket_path(s->endpoint);
     if (!d.socket)
@@ -250,6 +277,20 @@ static struct dc_opt *add_test_options(struct dc_opt *o, struct settings *s)
         .help =
             "For testing. With --attach-required: name of a further node to which volumes may "
             "be attached, although their data stays here. May be repeated. Default: none."};
+    *o++ = (struct dc_opt){
+        .name = "zone",
+        .kind = DC_OPT_STRING,
+        .value = &s->zone,
+        .arg = "ZONE",
+        .help = "For testing. Zone of this node. Volumes then belong to a zone, with the "
+                "topology key topology.DRIVER/zone. Default: none."};
+    *o++ = (struct dc_opt){
+        .name = "zone-node",
+        .kind = DC_OPT_LIST,
+        .value = &s->zone_nodes,
+        .arg = "NAME,ZONE,SOCKET",
+        .help = "For testing. With --zone: also act as the node plugin of this node, on the "
+                "socket with this path. May be repeated. Default: none."};
     *o++ = (struct dc_opt){
         .name = "no-recovery",
         .kind = DC_OPT_FLAG,

@@ -11,6 +11,10 @@
 /* Keys with this prefix are csi-provisioner's: names of claims, and settings of its own. */
 #define SIDECAR_PREFIX "csi.storage.k8s.io/"
 #define STEP_MAX       (1024 * DC_GIB)
+#define DELAY_MAX_MS   600000
+
+const char *const dc_delay_names[DC_DELAYS] = {"attachMs", "detachMs", "deviceMs", "snapshotMs",
+                                               "restoreMs"};
 
 static int refuse_value(const struct dc_msg_entry *e, const char *expected, struct dc_err *err)
 {
@@ -29,6 +33,40 @@ static int parse_choice(const struct dc_msg_entry *e, const char *usual, const c
     }
     (void)snprintf(expected, sizeof expected, "%s or %s", usual, strict);
     return refuse_value(e, expected, err);
+}
+
+static int parse_behaviour(const struct dc_msg_entry *e, struct dc_parameters *p,
+                           struct dc_err *err)
+{
+    for (size_t i = 0; i < DC_DELAYS; i++) {
+        if (strcmp(e->key, dc_delay_names[i]) != 0)
+            continue;
+        if (dc_parse_u64(e->value, &p->delay_ms[i]) && p->delay_ms[i] <= DELAY_MAX_MS)
+            return 0;
+        return refuse_value(e, "milliseconds from 0 to 600000", err);
+    }
+    if (strcmp(e->key, "accessModes") == 0)
+        return parse_choice(e, "any", "single-node", &p->single_node, err);
+    if (strcmp(e->key, "snapshotLifetime") == 0)
+        return parse_choice(e, "own", "volume", &p->owns_snapshots, err);
+    if (strcmp(e->key, "oldData") == 0)
+        return parse_choice(e, "false", "true", &p->old_data, err);
+    if (strcmp(e->key, "restores") == 0)
+        return parse_choice(e, "exact", "lossy", &p->lossy, err);
+    if (strcmp(e->key, "restoreSize") == 0)
+        return parse_choice(e, "any", "exact", &p->exact_restore, err);
+    if (strcmp(e->key, "snapshots") == 0)
+        return parse_choice(e, "true", "false", &p->no_snapshots, err);
+    if (strcmp(e->key, "readOnlyMount") == 0)
+        return parse_choice(e, "first-try", "second-try", &p->fails_read_only, err);
+    if (strncmp(e->key, SIDECAR_PREFIX, strlen(SIDECAR_PREFIX)) == 0)
+        return 0;
+    return dc_fail(
+        err, DC_BAD_INPUT, 0,
+        "parameter '%.100s' is not known: expected sizeStep, pool, restoreSize, "
+        "restores, snapshots, snapshotLimit, snapshotLifetime, oldData, directory, "
+        "readOnlyMount, accessModes, attachMs, detachMs, deviceMs, snapshotMs or restoreMs",
+        e->key);
 }
 
 static int parse_entry(const struct dc_msg_entry *e, struct dc_parameters *p,
@@ -57,22 +95,7 @@ static int parse_entry(const struct dc_msg_entry *e, struct dc_parameters *p,
             return 0;
         return refuse_value(e, "a number from 1 to 1000", err);
     }
-    if (strcmp(e->key, "oldData") == 0)
-        return parse_choice(e, "false", "true", &p->old_data, err);
-    if (strcmp(e->key, "restores") == 0)
-        return parse_choice(e, "exact", "lossy", &p->lossy, err);
-    if (strcmp(e->key, "restoreSize") == 0)
-        return parse_choice(e, "any", "exact", &p->exact_restore, err);
-    if (strcmp(e->key, "snapshots") == 0)
-        return parse_choice(e, "true", "false", &p->no_snapshots, err);
-    if (strcmp(e->key, "readOnlyMount") == 0)
-        return parse_choice(e, "first-try", "second-try", &p->fails_read_only, err);
-    if (strncmp(e->key, SIDECAR_PREFIX, strlen(SIDECAR_PREFIX)) == 0)
-        return 0;
-    return dc_fail(err, DC_BAD_INPUT, 0,
-                   "parameter '%.100s' is not known: expected sizeStep, pool, restoreSize, "
-                   "restores, snapshots, snapshotLimit, oldData, directory or readOnlyMount",
-                   e->key);
+    return parse_behaviour(e, p, err);
 }
 
 int dc_parameters_parse(size_t n, const void *entries, struct dc_parameters *ret,

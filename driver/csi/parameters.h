@@ -12,6 +12,19 @@
 
 #define DC_POOL_SIZE 64
 
+/* What takes time with network disks. */
+enum dc_delay {
+    DC_DELAY_ATTACH,
+    DC_DELAY_DETACH,
+    DC_DELAY_DEVICE,   /* from the end of attaching until the volume can be staged */
+    DC_DELAY_SNAPSHOT, /* until a snapshot is ready to use */
+    DC_DELAY_RESTORE,  /* from CreateVolume until a restored volume can be attached */
+    DC_DELAYS,
+};
+
+/* Their names as parameters, and in a volume's record. */
+extern const char *const dc_delay_names[DC_DELAYS];
+
 /* Zeros: there are none. */
 struct dc_parameters {
     /* sizeStep. EBS, Azure and Ceph round up to GiB; OpenEBS ZFS above 1 GiB: pkg/driver/controller.go, getRoundedCapacity. */
@@ -41,6 +54,11 @@ struct dc_parameters {
      */
     uint64_t snapshot_limit;
     char parent[DC_POOL_SIZE]; /* for that count: the volume from whose snapshot this one is */
+    uint64_t delay_ms[DC_DELAYS];
+    /* accessModes: single-node. EBS refuses the others when it creates or attaches a volume. */
+    bool single_node;
+    /* snapshotLifetime: volume. Longhorn keeps snapshots inside their volume. */
+    bool owns_snapshots;
 };
 
 /* entries: a map<string, string>. Keys of the sidecars are ignored. DC_BAD_INPUT names what is not known. */

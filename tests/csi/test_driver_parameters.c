@@ -23,7 +23,8 @@ static void refuse_unknown(void **state)
 {
     static const struct dc_kv wrong[] = {{"size", "1Gi"},        {"sizeStep", "1G"},
                                          {"sizeStep", "0"},      {"restoreSize", "no"},
-                                         {"snapshots", "False"}, {"readOnlyMount", ""}};
+                                         {"snapshots", "False"}, {"readOnlyMount", ""},
+                                         {"attachMs", "3s"},     {"restoreMs", "600001"}};
     struct driver *d = *state;
     char id[DRIVER_ID];
 

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/time/clock.h"
 #include "csi/service/service.h"
 #include "csi/stage/stage.h"
 #include "csi/store/store.h"
@@ -28,7 +29,7 @@ static int check_claimed(const struct dc_csi_driver *d, struct dc_err *err)
 
 static int check_node(const struct dc_csi_driver *d, const char *node, struct dc_err *err)
 {
-    if (strcmp(node, d->node_id) == 0)
+    if (dc_csi_find_node(d, node))
         return 0;
     for (size_t i = 0; i < d->other_nodes.n; i++)
         if (strcmp(node, d->other_nodes.item[i]) == 0)
@@ -87,21 +88,35 @@ static int check_others(const struct dc_attachments *a, const struct dc_attachme
     return 0;
 }
 
-static int attach_volume(struct dc_csi_driver *d, const char *id,
+static int take_slot(struct dc_csi_driver *d, const char *id, const struct dc_attachment *want,
+                     struct dc_attachments *a, struct dc_err *err)
+{
+    pthread_mutex_lock(&d->attach_slots);
+    const bool is_taken = check_room(d, want->node, err) == 0 &&
+                          dc_attachments_add(a, want, err) == 0 &&
+                          dc_attachments_save(d->store, id, a, err) == 0;
+    pthread_mutex_unlock(&d->attach_slots);
+    return is_taken ? 0 : -1;
+}
+
+static int attach_volume(struct dc_csi_driver *d, const struct dc_volume *v,
                          const struct dc_attachment *want, struct dc_attachments *a,
                          struct dc_err *err)
 {
     const struct dc_attachment *old = dc_attachment_of(a, want->node);
+    const char *id = v->id;
 
-    if (old && strcmp(old->cap, want->cap) == 0 && old->readonly == want->readonly)
+    /* A cloud does not know the capability with which a disk was attached. */
+    if (old && (v->zone[0] || strcmp(old->cap, want->cap) == 0) &&
+        old->readonly == want->readonly)
         return 0;
     if (old)
         return dc_fail(err, DC_EXISTS, 0,
                        "volume %s is attached to node %s with another capability or readonly",
                        id, want->node);
-    if (check_others(a, want, id, err) != 0 || check_room(d, want->node, err) != 0 ||
-        dc_attachments_add(a, want, err) != 0 || dc_attachments_save(d->store, id, a, err) != 0)
+    if (check_others(a, want, id, err) != 0 || take_slot(d, id, want, a, err) != 0)
         return -1;
+    dc_csi_sleep_ms(v->parameters.delay_ms[DC_DELAY_ATTACH]);
     dc_log(DC_LOG_INFO, "csi", "volume attached", {"volume", id}, {"node", want->node});
     return 0;
 }
@@ -140,12 +155,17 @@ int dc_csi_controller_publish(void *service, struct dc_rpc_call *call,
         dc_volume_lock_take(&d->locks, req->volume_id, &busy, err) != 0 ||
         dc_store_load(d->store, req->volume_id, &v, err) != 0 ||
         check_node(d, req->node_id, err) != 0 ||
+        dc_csi_check_attachable(d, &v, req->node_id, err) != 0 ||
+        dc_csi_check_access_modes(&v, 1, &req->volume_capability, err) != 0 ||
         dc_attachments_load(d->store, req->volume_id, &a, err) != 0)
         return -1;
     want.many_nodes = cap.many_nodes;
     (void)snprintf(want.node, sizeof want.node, "%s", req->node_id);
     memcpy(want.cap, cap.digest, sizeof want.cap);
-    if (attach_volume(d, v.id, &want, &a, err) != 0)
+    if (v.parameters.delay_ms[DC_DELAY_DEVICE] > 0)
+        want.device_ms = dc_csi_delay_end(&v, DC_DELAY_DEVICE) +
+                         (int64_t)v.parameters.delay_ms[DC_DELAY_ATTACH];
+    if (attach_volume(d, &v, &want, &a, err) != 0)
         return -1;
     const struct dc_kv token = {TOKEN_KEY, dc_attachment_of(&a, want.node)->token};
     return dc_msg_map(
@@ -153,19 +173,32 @@ int dc_csi_controller_publish(void *service, struct dc_rpc_call *call,
         (struct dc_kvs){&token, 1}, &r->n_publish_context, &r->publish_context, err);
 }
 
+/* Whether detaching from node, or from all if that is "", concerns a node of this process. */
+static bool detaches_here(const struct dc_csi_driver *d, const struct dc_attachments *a,
+                          const char *node)
+{
+    for (size_t i = 0; i < a->n; i++)
+        if ((!node[0] || strcmp(node, a->at[i].node) == 0) &&
+            dc_csi_find_node(d, a->at[i].node))
+            return true;
+    return false;
+}
+
 /* A volume that is staged here is in use here, whatever the caller has forgotten. */
 static int detach_volume(struct dc_csi_driver *d, const char *id, const char *node,
                          struct dc_err *err)
 {
     struct dc_attachments a;
+    struct dc_volume v;
 
     if (dc_attachments_load(d->store, id, &a, err) != 0)
         return -1;
     if (a.n == 0 || (node[0] != '\0' && !dc_attachment_of(&a, node)))
         return 0;
-    if ((node[0] == '\0' || strcmp(node, d->node_id) == 0) &&
-        dc_attachment_of(&a, d->node_id) && dc_check_unused(d->store, id, err) != 0)
+    if (detaches_here(d, &a, node) && dc_check_unused(d->store, id, err) != 0)
         return -1;
+    if (dc_store_load(d->store, id, &v, &(struct dc_err){0}) == 0)
+        dc_csi_sleep_ms(v.parameters.delay_ms[DC_DELAY_DETACH]);
     if (node[0] == '\0')
         a.n = 0;
     else
@@ -204,9 +237,10 @@ int dc_csi_controller_unpublish(void *service, struct dc_rpc_call *call,
 
 /* --- For the other services --- */
 
-int dc_csi_check_attached(const struct dc_csi_driver *d, const char *id, size_t n,
+int dc_csi_check_attached(const struct dc_csi_node *node, const char *id, size_t n,
                           const void *publish_context, bool *ret_readonly, struct dc_err *err)
 {
+    const struct dc_csi_driver *d = node->driver;
     const char *token = dc_map_get(n, publish_context, TOKEN_KEY);
     const struct dc_attachment *here;
     struct dc_attachments a;
@@ -223,13 +257,16 @@ int dc_csi_check_attached(const struct dc_csi_driver *d, const char *id, size_t 
             "publish_context has no '" TOKEN_KEY
             "': the driver requires attachment, pass on what ControllerPublishVolume "
             "has answered");
-    here = dc_attachment_of(&a, d->node_id);
+    here = dc_attachment_of(&a, node->id);
     if (!here)
         return dc_fail(err, DC_PRECONDITION, 0, "volume %s is not attached to node %s", id,
-                       d->node_id);
+                       node->id);
     if (strcmp(here->token, token) != 0)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "publish_context is of another attachment of volume %s", id);
+    if (here->device_ms > dc_clock_wall_ms())
+        return dc_fail(err, DC_NOT_FOUND, 0, "the device of volume %s has not appeared yet",
+                       id);
     *ret_readonly = here->readonly;
     return 0;
 }

@@ -57,7 +57,9 @@ static int validate_capabilities(void *service, struct dc_rpc_call *call,
         return dc_fail(err, DC_BAD_INPUT, 0, "volume_capabilities is missing");
     if (dc_store_load(d->store, req->volume_id, &v, err) != 0)
         return -1;
-    if (dc_csi_caps(d, req->n_volume_capabilities, req->volume_capabilities, &xfs, &why) != 0)
+    if (dc_csi_caps(d, req->n_volume_capabilities, req->volume_capabilities, &xfs, &why) != 0 ||
+        dc_csi_check_access_modes(&v, req->n_volume_capabilities, req->volume_capabilities,
+                                  &why) != 0)
         return dc_msg_text(&r->message, why.msg, err);
     if (req->n_volume_context > 0 || req->n_mutable_parameters > 0)
         return dc_msg_text(&r->message, "the volume has no context and no mutable parameters",
@@ -256,7 +258,7 @@ static bool could_make(const struct dc_csi_driver *d, const Csi__V1__GetCapacity
     struct dc_parameters parameters;
 
     *ret_xfs = false;
-    if ((req->accessible_topology && !dc_csi_is_here(d, req->accessible_topology)) ||
+    if ((req->accessible_topology && !dc_csi_match_node(d, req->accessible_topology)) ||
         dc_parameters_parse(req->n_parameters, req->parameters, &parameters, &ignored) != 0)
         return false;
     return req->n_volume_capabilities == 0 ||

@@ -29,7 +29,8 @@ static int stage_volume(void *service, struct dc_rpc_call *call, const ProtobufC
 {
     const Csi__V1__NodeStageVolumeRequest *req = (const Csi__V1__NodeStageVolumeRequest *)msg;
     autorelease struct dc_volume_lock busy = {0};
-    struct dc_csi_driver *d = service;
+    const struct dc_csi_node *node = service;
+    struct dc_csi_driver *d = node->driver;
     struct dc_stage_request want = {.path = req->staging_target_path,
                                     .default_fs = d->default_fs};
     struct dc_cap cap;
@@ -41,8 +42,8 @@ static int stage_volume(void *service, struct dc_rpc_call *call, const ProtobufC
         dc_check_path_field("staging_target_path", req->staging_target_path, err) != 0 ||
         dc_csi_cap(d, req->volume_capability, &cap, err) != 0 || CHECK_MAPS(req, err) ||
         dc_volume_lock_take(&d->locks, req->volume_id, &busy, err) != 0 ||
-        dc_csi_check_attached(d, req->volume_id, req->n_publish_context, req->publish_context,
-                              &want.readonly, err) != 0)
+        dc_csi_check_attached(node, req->volume_id, req->n_publish_context,
+                              req->publish_context, &want.readonly, err) != 0)
         return -1;
     want.cap = &cap;
     if (dc_stage_volume(d->store, req->volume_id, &want, err) != 0)
@@ -57,7 +58,8 @@ static int unstage_volume(void *service, struct dc_rpc_call *call, const Protobu
     const Csi__V1__NodeUnstageVolumeRequest *req =
         (const Csi__V1__NodeUnstageVolumeRequest *)msg;
     autorelease struct dc_volume_lock busy = {0};
-    struct dc_csi_driver *d = service;
+    const struct dc_csi_node *node = service;
+    struct dc_csi_driver *d = node->driver;
 
     (void)call;
     (void)reply;
@@ -79,7 +81,8 @@ static int publish_volume(void *service, struct dc_rpc_call *call, const Protobu
     const Csi__V1__NodePublishVolumeRequest *req =
         (const Csi__V1__NodePublishVolumeRequest *)msg;
     autorelease struct dc_volume_lock busy = {0};
-    struct dc_csi_driver *d = service;
+    const struct dc_csi_node *node = service;
+    struct dc_csi_driver *d = node->driver;
     struct dc_stage_request want = {.default_fs = d->default_fs};
     struct dc_cap cap;
 
@@ -89,8 +92,8 @@ static int publish_volume(void *service, struct dc_rpc_call *call, const Protobu
         dc_check_path_field("target_path", req->target_path, err) != 0 ||
         dc_csi_cap(d, req->volume_capability, &cap, err) != 0 || CHECK_MAPS(req, err) ||
         dc_volume_lock_take(&d->locks, req->volume_id, &busy, err) != 0 ||
-        dc_csi_check_attached(d, req->volume_id, req->n_publish_context, req->publish_context,
-                              &want.readonly, err) != 0)
+        dc_csi_check_attached(node, req->volume_id, req->n_publish_context,
+                              req->publish_context, &want.readonly, err) != 0)
         return -1;
     want.cap = &cap;
     want.no_recovery = d->no_recovery && req->readonly && !cap.block;
@@ -108,7 +111,8 @@ static int unpublish_volume(void *service, struct dc_rpc_call *call,
     const Csi__V1__NodeUnpublishVolumeRequest *req =
         (const Csi__V1__NodeUnpublishVolumeRequest *)msg;
     autorelease struct dc_volume_lock busy = {0};
-    struct dc_csi_driver *d = service;
+    const struct dc_csi_node *node = service;
+    struct dc_csi_driver *d = node->driver;
 
     (void)call;
     (void)reply;
@@ -141,7 +145,8 @@ static int get_stats(void *service, struct dc_rpc_call *call, const ProtobufCMes
         (const Csi__V1__NodeGetVolumeStatsRequest *)msg;
     Csi__V1__NodeGetVolumeStatsResponse *r = (Csi__V1__NodeGetVolumeStatsResponse *)reply;
     autorelease struct dc_volume_lock busy = {0};
-    struct dc_csi_driver *d = service;
+    const struct dc_csi_node *node = service;
+    struct dc_csi_driver *d = node->driver;
     struct dc_condition condition;
     struct dc_usage usage;
 
@@ -173,7 +178,8 @@ static int expand_volume(void *service, struct dc_rpc_call *call, const Protobuf
     const Csi__V1__NodeExpandVolumeRequest *req = (const Csi__V1__NodeExpandVolumeRequest *)msg;
     Csi__V1__NodeExpandVolumeResponse *r = (Csi__V1__NodeExpandVolumeResponse *)reply;
     autorelease struct dc_volume_lock busy = {0};
-    struct dc_csi_driver *d = service;
+    const struct dc_csi_node *node = service;
+    struct dc_csi_driver *d = node->driver;
     struct dc_cap cap;
     uint64_t capacity;
 
@@ -203,7 +209,8 @@ static int get_capabilities(void *service, struct dc_rpc_call *call,
         RPC(VOLUME_CONDITION),     RPC(SINGLE_NODE_MULTI_WRITER),
     };
 #undef RPC
-    const struct dc_csi_driver *d = service;
+    const struct dc_csi_node *node = service;
+    const struct dc_csi_driver *d = node->driver;
     Csi__V1__NodeGetCapabilitiesResponse *r = (Csi__V1__NodeGetCapabilitiesResponse *)reply;
     Csi__V1__NodeServiceCapability cap = CSI__V1__NODE_SERVICE_CAPABILITY__INIT;
     Csi__V1__NodeServiceCapability__RPC rpc = CSI__V1__NODE_SERVICE_CAPABILITY__RPC__INIT;
@@ -228,16 +235,17 @@ static int get_info(void *service, struct dc_rpc_call *call, const ProtobufCMess
                     ProtobufCMessage *reply, struct dc_err *err)
 {
     Csi__V1__NodeGetInfoResponse *r = (Csi__V1__NodeGetInfoResponse *)reply;
-    const struct dc_csi_driver *d = service;
+    const struct dc_csi_node *node = service;
+    const struct dc_csi_driver *d = node->driver;
 
     (void)call;
     (void)msg;
-    if (dc_msg_text(&r->node_id, d->node_id, err) != 0)
+    if (dc_msg_text(&r->node_id, node->id, err) != 0)
         return -1;
     r->max_volumes_per_node = (int64_t)d->max_volumes;
     if (d->no_topology)
         return 0;
-    r->accessible_topology = dc_csi_topology(d);
+    r->accessible_topology = dc_csi_topology(d, node->zone);
     return r->accessible_topology ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "node info");
 }
 

@@ -24,6 +24,18 @@ int dc_csi_check_detached(const struct dc_csi_driver *d, const char *id, struct 
 int dc_csi_attached_nodes(const struct dc_csi_driver *d, const char *id, size_t *n, char ***ret,
                           struct dc_err *err);
 
+/* network_disk.c */
+/* When a delay that begins at this moment ends, since 1970. 0 if the volume has none. */
+int64_t dc_csi_delay_end(const struct dc_volume *v, enum dc_delay delay);
+int dc_csi_check_access_modes(const struct dc_volume *v, size_t n,
+                              Csi__V1__VolumeCapability *const *caps, struct dc_err *err);
+int dc_csi_check_attachable(const struct dc_csi_driver *d, const struct dc_volume *v,
+                            const char *node, struct dc_err *err);
+/* Check that the source of a new volume is ready and within reach, and set v->restored_ms. */
+int dc_csi_begin_restore(struct dc_csi_driver *d, struct dc_volume *v, struct dc_err *err);
+/* Before a volume or snapshot is deleted: destroy what cannot exist without it. */
+int dc_csi_drop_dependents(const struct dc_csi_driver *d, const char *id, struct dc_err *err);
+
 /* snapshots.c */
 dc_rpc_unary_fn dc_csi_create_snapshot, dc_csi_delete_snapshot, dc_csi_get_snapshot,
     dc_csi_list_snapshots;

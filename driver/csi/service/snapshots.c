@@ -36,7 +36,7 @@ Csi__V1__Snapshot *dc_csi_snapshot_message(const struct dc_snapshot *s)
     if (!m)
         return NULL;
     m->size_bytes = (int64_t)s->capacity;
-    m->ready_to_use = 1;
+    m->ready_to_use = s->ready_ms <= dc_clock_wall_ms();
     m->creation_time = dc_csi_time_message(s->taken_ns);
     if (m->creation_time && dc_msg_text(&m->snapshot_id, s->id, &ignored) == 0 &&
         dc_msg_text(&m->source_volume_id, s->volume, &ignored) == 0 &&
@@ -120,6 +120,7 @@ static int take_snapshot(struct dc_csi_driver *d, struct dc_rpc_call *call,
                                       .n = 1};
     if (dc_copy_jobs_run(&d->copies, &plan, &caller, &was, &s->taken_ns, err) != 0)
         return -1;
+    s->ready_ms = dc_csi_delay_end(&v, DC_DELAY_SNAPSHOT);
     s->size = was.size;
     s->capacity = was.capacity;
     memcpy(s->pool, was.pool, sizeof s->pool);
@@ -197,7 +198,8 @@ int dc_csi_delete_snapshot(void *service, struct dc_rpc_call *call, const Protob
         dc_volume_lock_take(&d->locks, req->snapshot_id, &busy, err) != 0)
         return -1;
     dc_copy_jobs_drop(&d->copies, req->snapshot_id);
-    if (dc_snapshot_remove(d->store, req->snapshot_id, err) != 0)
+    if (dc_csi_drop_dependents(d, req->snapshot_id, err) != 0 ||
+        dc_snapshot_remove(d->store, req->snapshot_id, err) != 0)
         return -1;
     dc_log(DC_LOG_INFO, "csi", "snapshot deleted", {"snapshot", req->snapshot_id});
     return 0;

@@ -22,17 +22,29 @@ static int check_parameters(const Csi__V1__CreateVolumeRequest *req, struct dc_p
     return dc_check_map_field("secrets", req->n_secrets, req->secrets, err);
 }
 
-static int check_topology(const struct dc_csi_driver *d, const Csi__V1__TopologyRequirement *t,
-                          struct dc_err *err)
+static const struct dc_csi_node *choose_node(const struct dc_csi_driver *d,
+                                             const Csi__V1__TopologyRequirement *t)
 {
-    if (!t || t->n_requisite == 0)
-        return 0;
-    for (size_t i = 0; i < t->n_requisite; i++)
-        if (dc_csi_is_here(d, t->requisite[i]))
-            return 0;
-    return dc_fail(err, DC_EXHAUSTED, 0,
-                   "accessibility_requirements: volumes of this driver are on node %s (%s)",
-                   d->node_id, d->topology_key);
+    const struct dc_csi_node *node = NULL;
+
+    for (size_t i = 0; t && !node && d->n_nodes > 1 && i < t->n_preferred; i++)
+        node = dc_csi_match_node(d, t->preferred[i]);
+    for (size_t i = 0; t && !node && i < t->n_requisite; i++)
+        node = dc_csi_match_node(d, t->requisite[i]);
+    return node || (t && t->n_requisite > 0) ? node : &d->nodes[0];
+}
+
+static int place_volume(const struct dc_csi_driver *d, const Csi__V1__TopologyRequirement *t,
+                        struct dc_volume *v, struct dc_err *err)
+{
+    const struct dc_csi_node *node = choose_node(d, t);
+
+    if (!node)
+        return dc_fail(err, DC_EXHAUSTED, 0,
+                       "accessibility_requirements: volumes of this driver are on node %s (%s)",
+                       d->node_id, d->topology_key);
+    memcpy(v->zone, node->zone, sizeof v->zone);
+    return 0;
 }
 
 /* --- What a new volume starts with --- */
@@ -162,7 +174,7 @@ static int create_volume(struct dc_csi_driver *d, struct dc_rpc_call *call,
                          struct dc_err *err)
 {
     struct dc_capacity capacity;
-    struct dc_copied source;
+    struct dc_copied source = {0};
     Csi__V1__CapacityRange rounded;
     const Csi__V1__CapacityRange *range = NULL;
     int rc;
@@ -173,6 +185,7 @@ static int create_volume(struct dc_csi_driver *d, struct dc_rpc_call *call,
     }
     if (v->source[0] != '\0') {
         if (inspect_source(d, v->source, &source, err) != 0 ||
+            dc_csi_begin_restore(d, v, err) != 0 ||
             choose_size(range, &source, &capacity, err) != 0)
             return -1;
         uint64_t asked = range && range->required_bytes > 0 ? (uint64_t)range->required_bytes
@@ -197,10 +210,10 @@ static int create_volume(struct dc_csi_driver *d, struct dc_rpc_call *call,
         v->parameters.lossy = false;
     rc =
         v->source[0] != '\0' ? create_from(d, call, v, err) : dc_store_create(d->store, v, err);
-    if (rc == 0 && v->parameters.old_data && !v->source[0] &&
+    if (rc == 0 && v->parameters.old_data && v->size > source.size &&
         req->volume_capabilities[0]->access_type_case ==
             CSI__V1__VOLUME_CAPABILITY__ACCESS_TYPE_BLOCK)
-        rc = dc_leave_old_data(d->store, v, err);
+        rc = dc_leave_old_data(d->store, v, source.size, err);
     if (rc != 0)
         return -1;
     dc_log(DC_LOG_INFO, "csi", "volume created", {"volume", v->id}, {"name", v->name},
@@ -263,7 +276,7 @@ Csi__V1__Volume *dc_csi_volume_message(const struct dc_csi_driver *d, const stru
     m->capacity_bytes = (int64_t)v->capacity;
     const bool has_id = dc_msg_text(&m->volume_id, v->id, &ignored) == 0;
     if (has_id && !d->no_topology && dc_msg_list(1, &m->accessible_topology, &ignored) == 0) {
-        m->accessible_topology[0] = dc_csi_topology(d);
+        m->accessible_topology[0] = dc_csi_topology(d, v->zone);
         m->n_accessible_topology = m->accessible_topology[0] ? 1 : 0;
     }
     if (v->source[0] != '\0')
@@ -288,7 +301,9 @@ int dc_csi_create_volume(void *service, struct dc_rpc_call *call, const Protobuf
         dc_csi_caps(d, req->n_volume_capabilities, req->volume_capabilities, &xfs, err) != 0 ||
         check_parameters(req, &v.parameters, err) != 0 ||
         check_source(req->volume_content_source, v.source, err) != 0 ||
-        check_topology(d, req->accessibility_requirements, err) != 0 ||
+        place_volume(d, req->accessibility_requirements, &v, err) != 0 ||
+        dc_csi_check_access_modes(&v, req->n_volume_capabilities, req->volume_capabilities,
+                                  err) != 0 ||
         dc_volume_id(req->name, v.id, err) != 0)
         return -1;
 
@@ -324,7 +339,8 @@ int dc_csi_delete_volume(void *service, struct dc_rpc_call *call, const Protobuf
     if (used.kind == DC_OK && dc_csi_check_detached(d, req->volume_id, err) != 0)
         return -1;
     dc_copy_jobs_drop(&d->copies, req->volume_id);
-    if (dc_store_remove(d->store, req->volume_id, err) != 0)
+    if (dc_csi_drop_dependents(d, req->volume_id, err) != 0 ||
+        dc_store_remove(d->store, req->volume_id, err) != 0)
         return -1;
     if (used.kind != DC_NOT_FOUND)
         dc_log(DC_LOG_INFO, "csi", "volume deleted", {"volume", req->volume_id});

@@ -12,7 +12,7 @@
 #include "base/system/files.h"
 #include "decant/cleanup.h"
 
-int dc_leave_old_data(const struct dc_store *store, const struct dc_volume *v,
+int dc_leave_old_data(const struct dc_store *store, const struct dc_volume *v, uint64_t from,
                       struct dc_err *err)
 {
     static const char old[] = "data of a volume that was deleted";
@@ -20,7 +20,7 @@ int dc_leave_old_data(const struct dc_store *store, const struct dc_volume *v,
 
     if (dc_store_image(store, v->id, &image, err) != 0)
         return -1;
-    if (dc_file_write_at(image, old, sizeof old, v->size / 2) != sizeof old ||
+    if (dc_file_write_at(image, old, sizeof old, (from + v->size) / 2) != sizeof old ||
         dc_file_write_at(image, old, sizeof old, v->size - sizeof old) != sizeof old)
         return dc_fail(err, dc_file_kind(errno), errno, "write old data to volume %s", v->id);
     return 0;

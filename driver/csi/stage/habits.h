@@ -3,8 +3,8 @@
 #pragma once
 #include "csi/store/store.h"
 
-/* Put bytes into the middle and at the end of a new volume, as a disk that was used has. */
-int dc_leave_old_data(const struct dc_store *store, const struct dc_volume *v,
+/* Put bytes into the middle and at the end of the new space that starts at `from`. */
+int dc_leave_old_data(const struct dc_store *store, const struct dc_volume *v, uint64_t from,
                       struct dc_err *err);
 
 /* The directory that is published in place of the volume, which is created if need be. */

@@ -21,10 +21,12 @@ char *dc_attachments_encode(const struct dc_attachments *a)
     for (size_t i = 0; i < a->n; i++) {
         const struct dc_attachment *at = &a->at[i];
 
-        if (json_array_append_new(json_object_get(j, "nodes"),
-                                  json_pack("{ss ss ss sb sb}", "node", at->node, "capability",
-                                            at->cap, "token", at->token, "readonly",
-                                            at->readonly, "manyNodes", at->many_nodes)) != 0)
+        if (json_array_append_new(
+                json_object_get(j, "nodes"),
+                json_pack("{ss ss ss sb sb so*}", "node", at->node, "capability", at->cap,
+                          "token", at->token, "readonly", at->readonly, "manyNodes",
+                          at->many_nodes, "deviceMs",
+                          at->device_ms ? json_integer(at->device_ms) : NULL)) != 0)
             return NULL;
     }
     return dc_json_text(j);
@@ -56,6 +58,7 @@ int dc_attachments_decode(const char *text, struct dc_attachments *ret, struct d
 
         at->readonly = dc_json_bool(item, "readonly");
         at->many_nodes = dc_json_bool(item, "manyNodes");
+        at->device_ms = dc_json_int(item, "deviceMs");
         if (!read_text_member(item, "node", at->node, sizeof at->node) ||
             !read_text_member(item, "capability", at->cap, sizeof at->cap) ||
             !read_text_member(item, "token", at->token, sizeof at->token))

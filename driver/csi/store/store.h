@@ -125,6 +125,7 @@ struct dc_attachment {
     char cap[DC_SHA256_HEX];   /* digest of the capability it was asked for with           */
     char token[DC_TOKEN_SIZE]; /* random; in publish_context, where staging has to show it */
     bool readonly, many_nodes;
+    int64_t device_ms; /* When a late device appears, since 1970, or 0. */
 };
 
 struct dc_attachments {

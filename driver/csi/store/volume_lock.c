@@ -17,11 +17,11 @@ void dc_volume_locks_done(struct dc_volume_locks *locks)
     (void)pthread_mutex_destroy(&locks->lock);
 }
 
-static void sleep_ms(uint64_t ms)
+void dc_csi_sleep_ms(uint64_t ms)
 {
     struct timespec left = {(time_t)(ms / 1000), (long)(ms % 1000) * 1000000};
 
-    while (nanosleep(&left, &left) != 0 && errno == EINTR)
+    while (ms > 0 && nanosleep(&left, &left) != 0 && errno == EINTR)
         ;
 }
 
@@ -51,8 +51,7 @@ int dc_volume_lock_take(struct dc_volume_locks *locks, const char *id,
 {
     if (lock_volume(locks, id, false, entry, err) != 0)
         return -1;
-    if (locks->delay_ms > 0)
-        sleep_ms(locks->delay_ms);
+    dc_csi_sleep_ms(locks->delay_ms);
     return 0;
 }
 

@@ -35,3 +35,6 @@ int dc_volume_lock_share(struct dc_volume_locks *locks, const char *id,
                          struct dc_volume_lock *entry, struct dc_err *err);
 /* Any thread; an entry that holds nothing is fine. */
 void dc_volume_lock_release(struct dc_volume_lock *entry);
+
+/* Make a call last longer, as with slow storage. */
+void dc_csi_sleep_ms(uint64_t ms);

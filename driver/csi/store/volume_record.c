@@ -95,6 +95,35 @@ static void read_parameters(const json_t *j, struct dc_parameters *ret)
     ret->fails_read_only = dc_json_bool(j, "failsReadOnly");
 }
 
+static bool put_number(json_t *j, const char *key, int64_t number)
+{
+    return number == 0 || dc_json_put(j, key, json_integer(number));
+}
+
+static bool put_network_disk(json_t *j, const struct dc_volume *v)
+{
+    for (size_t i = 0; i < DC_DELAYS; i++)
+        if (!put_number(j, dc_delay_names[i], (int64_t)v->parameters.delay_ms[i]))
+            return false;
+    return (!v->parameters.single_node || dc_json_put(j, "singleNode", json_true())) &&
+           (!v->parameters.owns_snapshots || dc_json_put(j, "ownsSnapshots", json_true())) &&
+           (!v->zone[0] || dc_json_put(j, "zone", json_string(v->zone))) &&
+           (!v->lost_source || dc_json_put(j, "lostSource", json_true())) &&
+           put_number(j, "restoredMs", v->restored_ms);
+}
+
+static void read_network_disk(const json_t *j, struct dc_volume *v)
+{
+    for (size_t i = 0; i < DC_DELAYS; i++)
+        v->parameters.delay_ms[i] =
+            (uint64_t)DC_MAX(dc_json_int(j, dc_delay_names[i]), (int64_t)0);
+    v->parameters.single_node = dc_json_bool(j, "singleNode");
+    v->parameters.owns_snapshots = dc_json_bool(j, "ownsSnapshots");
+    (void)snprintf(v->zone, sizeof v->zone, "%s", dc_json_text_or_empty(j, "zone"));
+    v->lost_source = dc_json_bool(j, "lostSource");
+    v->restored_ms = dc_json_int(j, "restoredMs");
+}
+
 char *dc_volume_encode(const struct dc_volume *v)
 {
     dc_autojson json_t *j = json_pack(
@@ -102,7 +131,8 @@ char *dc_volume_encode(const struct dc_volume *v)
         "size", (json_int_t)v->size, "capacity", (json_int_t)v->capacity, "fs", v->fs,
         "formatting", v->formatting, "source", v->source, "grow", v->grow);
 
-    return j && put_parameters(j, &v->parameters) ? dc_json_text(j) : NULL;
+    return j && put_parameters(j, &v->parameters) && put_network_disk(j, v) ? dc_json_text(j)
+                                                                            : NULL;
 }
 
 /* A string member into a fixed field; false when it is absent or too long. */
@@ -146,6 +176,7 @@ int dc_volume_decode(const char *text, struct dc_volume *ret, struct dc_err *err
     (void)snprintf(v.source, sizeof v.source, "%s", dc_json_text_or_empty(j, "source"));
     v.grow = dc_json_bool(j, "grow");
     read_parameters(j, &v.parameters);
+    read_network_disk(j, &v);
     *ret = v;
     return 0;
 }
@@ -160,7 +191,8 @@ char *dc_snapshot_encode(const struct dc_snapshot *s)
                   "capacity", (json_int_t)s->capacity, "takenNs", (json_int_t)s->taken_ns, "fs",
                   s->fs, "formatting", s->formatting);
 
-    return j && put_pool(j, s->pool) ? dc_json_text(j) : NULL;
+    return j && put_pool(j, s->pool) && put_number(j, "readyMs", s->ready_ms) ? dc_json_text(j)
+                                                                              : NULL;
 }
 
 int dc_snapshot_decode(const char *text, struct dc_snapshot *ret, struct dc_err *err)
@@ -180,6 +212,7 @@ int dc_snapshot_decode(const char *text, struct dc_snapshot *ret, struct dc_err 
         !read_text_member(j, "formatting", s.formatting, sizeof s.formatting) || size <= 0 ||
         capacity <= 0 || s.taken_ns <= 0)
         return dc_fail(err, DC_CORRUPT, 0, "meta.json: a member is missing or out of range");
+    s.ready_ms = dc_json_int(j, "readyMs");
     s.size = (uint64_t)size;
     s.capacity = (uint64_t)capacity;
     (void)snprintf(s.pool, sizeof s.pool, "%s", dc_json_text_or_empty(j, "pool"));

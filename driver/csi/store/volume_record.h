@@ -22,7 +22,8 @@
 #define DC_RECORD_MAX    (1u << 20) /* bytes of one document                              */
 #define DC_LOCATIONS_MAX 128        /* targets of one volume on this node at one time     */
 #define DC_VOLUME_ID     40         /* a prefix below, 32 digits, the NUL, rounded up     */
-#define DC_BOOT_ID       40         /* /proc/sys/kernel/random/boot_id                    */
+#define DC_ZONE_SIZE     64
+#define DC_BOOT_ID       40 /* /proc/sys/kernel/random/boot_id                    */
 
 #define DC_VOLUME_PREFIX   "vol-"
 #define DC_SNAPSHOT_PREFIX "snap-"
@@ -39,6 +40,9 @@ struct dc_volume {
     char source[DC_VOLUME_ID];      /* id of the snapshot or volume it was made from, or "" */
     bool grow;                      /* that was smaller: a file system on it is to grow     */
     struct dc_parameters parameters;
+    char zone[DC_ZONE_SIZE]; /* "" if the driver has no zones */
+    int64_t restored_ms;     /* When its background restore ends, since 1970, or 0. */
+    bool lost_source;        /* The source was deleted before then. */
 };
 
 /* The id of the volume of that name: the same answer every time. */
@@ -61,6 +65,7 @@ struct dc_snapshot {
     int64_t taken_ns;               /* that moment, since 1970                        */
     char fs[8], formatting[8];      /* the volume's                                   */
     char pool[DC_POOL_SIZE];        /* the volume's                                   */
+    int64_t ready_ms;               /* When it becomes ready to use, since 1970, or 0. */
 };
 
 /* Ids of the snapshot of that name, and of a group's snapshot of a volume. */
