@@ -31,6 +31,7 @@
 #include "claims/listings.h"
 #include "claims/pinned_version.h"
 #include "claims/probe.h"
+#include "claims/zeroing.h"
 #include "observe/evidence.h"
 #include "rpc/fill_error.h"
 #include "runtime/certs/cert_secrets.h"
@@ -409,22 +410,6 @@ static Decant__V1alpha1__StartFillRequest make_request(const struct dc_action_ru
     return req;
 }
 
-/*
- * Only the first try can rely on the zeros of a new volume. A call without an answer may have
- * begun one: the next call relies on them too, if it is bound to write the same bytes.
- */
-static bool take_zeros(struct dc_action_run *run)
-{
-    const struct dc_observation *s = run->s;
-    const bool is_unwritten = strcmp(run->entry->unwritten, dc_uid(s->hidden)) == 0;
-    const char *validator = dc_json_text_or_empty(s->used, "validator");
-    const bool is_date = strstr(validator, " GMT"); /* which two versions may share */
-
-    if ((!validator[0] || is_date) && !s->copied && !dc_json_at(s->used, "spec.blank"))
-        run->entry->unwritten[0] = '\0';
-    return is_unwritten && dc_volume_is_zeroed(s->volume, s->class);
-}
-
 /* remote NULL: what is copied, if anything is, is on the same node. */
 static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource *remote,
                       struct dc_err *err)
@@ -460,7 +445,11 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
         source.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_UPLOAD;
         source.source.upload = &upload;
     }
-    volume.volume.reads_as_zeros = !run->action->later && take_zeros(run);
+    const struct dc_zeroing zeroing =
+        run->action->later ? (struct dc_zeroing){0} : dc_take_zeroing(run);
+
+    volume.volume.reads_as_zeros = zeroing.reads_as_zeros;
+    volume.volume.tail_is_exempt = zeroing.tail_is_exempt;
     req.volume = run->action->later ? NULL : &volume.volume;
     req.attach_later = run->action->later;
     req.upload_begun = s->observed.hidden.sends;
@@ -469,7 +458,9 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
     req.device_nodes = source.device_nodes;
     req.checksum = checksum_of(run, checksum);
     req.validator = borrow_text(dc_json_text_or_empty(s->used, "validator"));
-    req.sums_content = s->observed.cache.own && !s->observed.cache.is_spare;
+    /* A copy reads the whole device, so its sum would include a tail that this fill has not seen. */
+    req.sums_content =
+        s->observed.cache.own && !s->observed.cache.is_spare && !zeroing.tail_is_exempt;
     req.content_sum = borrow_text(dc_observation_content_sum(s));
     req.preallocate = dc_json_bool(spec, "preallocation");
     if (is_for_worker(run))

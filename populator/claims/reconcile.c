@@ -27,6 +27,7 @@
 #include "claims/probe.h"
 #include "claims/uploads.h"
 #include "claims/worker_share.h"
+#include "claims/zeroing.h"
 #include "decant/log.h"
 #include "observe/fillers.h"
 #include "observe/observe.h"
@@ -235,6 +236,7 @@ static void plan_claim(struct dc_action_run *run, struct dc_observation *s)
     dc_backlog_note(&c->backlog, &e->backlog, &planned, run->view->now_ms);
     dc_guards_note_plan(e, &s->observed, &action);
     report_status(run, &action, &planned);
+    dc_report_slow_zeroing(run);
 
     uint64_t wait_ms = hold_ms(c, e, &s->observed, &action);
     if (wait_ms > 0) {

@@ -176,7 +176,9 @@ static int run_and_wait(struct fill_run *r, struct dc_err *err)
             dc_monitor_wait(&t->monitor);
     }
     dc_monitor_unlock(&t->monitor);
-    r->spec.reads_as_zeros = false; /* another upload may follow one that was rejected */
+    /* Another upload may follow one that was rejected, and has to erase what that wrote. */
+    r->spec.reads_as_zeros = false;
+    r->spec.zero_limit = 0;
     *err = r->err;
     return err->kind == DC_OK ? 0 : -1;
 }

@@ -205,6 +205,8 @@ static int fill_block(struct fill_run *r, struct dc_err *err)
 
     if (is_blank(r) && dc_volume_bytes(path, &r->spec.source.blank_bytes, err) != 0)
         return -1;
+    if (is_blank(r) && r->spec.zero_limit > 0)
+        r->spec.source.blank_bytes = DC_MIN(r->spec.source.blank_bytes, r->spec.zero_limit);
     r->spec.target = DC_TARGET_DEVICE;
     r->spec.target_path = path;
     if (name_target(r, "", err) != 0 || dc_run_engine(r, err) != 0)
@@ -600,6 +602,9 @@ static bool is_alone(struct dc_agent *agent)
     return n <= 1;
 }
 
+/* Programs look for partition tables and file systems here, also on a blank disk. */
+#define ALWAYS_ZEROED_BYTES DC_MIB
+
 int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
                 struct dc_err *err)
 {
@@ -619,6 +624,7 @@ int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_requ
                  .preallocate = msg->preallocate,
                  .device_nodes = msg->device_nodes,
                  .reads_as_zeros = msg->volume->reads_as_zeros,
+                 .zero_limit = msg->volume->tail_is_exempt ? ALWAYS_ZEROED_BYTES : 0,
                  .verify = msg->source->exact && msg->source->exact->verify,
                  .sums_content = msg->sums_content || msg->content_sum[0],
                  .memory_bytes = agent->fill_memory,

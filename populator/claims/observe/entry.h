@@ -82,6 +82,10 @@ struct dc_fill_findings {
     uint64_t total_files, written_files, unverified_files; /* of contentType files; else 0 */
     uint64_t rate; /* durable bytes a second, over the last seconds */
     uint64_t rate_bytes, rate_ms;
+    struct {
+        uint64_t since_ms, from_bytes;
+        bool is_reported;
+    } tail; /* see claims/zeroing.h */
     char reason[64], format[32];
     char *digest, *message;     /* texts */
     char *labels, *content_sum; /* texts: as in FillStatus */

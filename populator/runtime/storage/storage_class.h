@@ -23,6 +23,7 @@ struct dc_view;
 /* Annotations by which an administrator decides what a class's driver and parameters do not. */
 #define DC_NOTE_PER_TENANT          DC_PREFIX "provision-in-namespace"
 #define DC_NOTE_ZEROED              DC_PREFIX "reads-as-zeros"
+#define DC_NOTE_ZERO_BEYOND_IMAGE   DC_PREFIX "zero-beyond-image"
 #define DC_NOTE_EXACT_RESTORES      DC_PREFIX "exact-restores"
 #define DC_NOTE_BACKGROUND_RESTORES DC_PREFIX "background-restores"
 #define DC_NOTE_FILL_MODE           DC_PREFIX "fill-mode" /* "direct" or "worker" */
@@ -43,6 +44,16 @@ const json_t *dc_default_class(const json_t *classes, const char *note);
 bool dc_is_declared(const json_t *object, const char *note, const char *word);
 /* An annotation that is "true" or "false"; `otherwise` if it is neither. */
 bool dc_declared_or(const json_t *object, const char *note, bool otherwise);
+
+/* Whether an administrator has exempted the space beyond an image from zeroing. */
+static inline bool dc_class_exempts_tail(const json_t *class)
+{
+    return dc_is_declared(class, DC_NOTE_ZERO_BEYOND_IMAGE, "false");
+}
+
+/* A format for the command that does so, which takes the name of the StorageClass. */
+#define DC_EXEMPT_TAIL_COMMAND \
+    "kubectl annotate --overwrite storageclass %s " DC_NOTE_ZERO_BEYOND_IMAGE "=false"
 
 /* Drivers take the name of a parameter in any case of letters. NULL: it is not set. */
 const char *dc_class_parameter(const json_t *class, const char *name);

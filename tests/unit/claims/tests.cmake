@@ -4,6 +4,7 @@ foreach(module claims_metrics claims_docker_login claims_source claims_hidden_cl
     decant_test(unit ${module} LINK decant_claims)
 endforeach()
 
+decant_test(unit claims_zeroing LINK decant_claims)
 decant_test(unit claims_fills LINK decant_claims)
 target_link_options(test_claims_fills PRIVATE -Wl,--wrap=dc_agents_call -Wl,--wrap=dc_wake -Wl,--wrap=dc_work_runtime)
 decant_test(unit claims_entry SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/fault.c LINK decant_claims)

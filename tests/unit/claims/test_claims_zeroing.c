@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+/* claims/test_claims_zeroing.c - which attempts are exempt from zeroing, and the estimate. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "claims/zeroing.h"
+#include "runtime/storage/storage_class.h"
+
+static json_t *make_class(const char *zeroes)
+{
+    return json_pack("{s{ss s{ss*}}}", "metadata", "name", "gp3", "annotations",
+                     DC_NOTE_ZERO_BEYOND_IMAGE, zeroes);
+}
+
+static void exempt_unless_data_may_be_left(void **state)
+{
+    static const struct {
+        const char *zeroes, *source, *existing;
+        bool first, retry;
+    } rows[] = {
+        {NULL, "{\"validator\":\"1\"}", NULL, false, false},
+        {"false", "{\"validator\":\"1\"}", NULL, true, true},
+        {"false", "{\"validator\":\"1\"}", "yes", false, false},
+        {"false", "{}", NULL, true, false},
+        {"false", "{\"spec\":{\"blank\":{}}}", NULL, true, true},
+        {"false", "{\"spec\":{\"preallocation\":true}}", NULL, false, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *class = make_class(rows[i].zeroes);
+        dc_autojson json_t *used = json_loads(rows[i].source, 0, NULL);
+        dc_autojson json_t *hidden = json_pack("{s{ss}}", "metadata", "uid", "u");
+        dc_autojson json_t *volume = json_pack("{s{s{ss*}}}", "metadata", "annotations",
+                                               DC_NOTE_BOUND_BY_CONTROLLER, rows[i].existing);
+        const struct dc_observation s = {.class = class,
+                                         .used = used,
+                                         .hidden = hidden,
+                                         .volume = volume,
+                                         .observed.claim.block = true};
+        struct dc_entry e = {.unwritten = "u"};
+        const struct dc_action_run run = {.entry = &e, .s = &s};
+
+        assert_int_equal(dc_take_zeroing(&run).tail_is_exempt, rows[i].first);
+        e.unwritten[0] = '\0';
+        assert_int_equal(dc_take_zeroing(&run).tail_is_exempt, rows[i].retry);
+    }
+}
+
+/* An image of 100 MiB arrives at 1 MiB/s, and the rest is zeroed at 125 MiB/s. */
+static json_t *collect_events(uint64_t capacity)
+{
+    dc_autojson json_t *class = make_class(NULL);
+    const struct dc_observation s = {.class = class,
+                                     .observed = {.claim.block = true,
+                                                  .fill.state = DC_FILL_RUNNING,
+                                                  .volume.capacity_bytes = capacity}};
+    struct dc_entry e = {.fill.total_bytes = 100 * DC_MIB};
+    struct dc_view view = {0};
+    struct dc_outcome out = {0};
+
+    while (e.fill.durable_bytes < capacity) {
+        view.now_ms += 1000;
+        dc_report_slow_zeroing(
+            &(struct dc_action_run){.view = &view, .entry = &e, .s = &s, .out = &out});
+        e.fill.durable_bytes +=
+            e.fill.durable_bytes < e.fill.total_bytes ? DC_MIB : 125 * DC_MIB;
+    }
+    return out.events;
+}
+
+static void report_once_if_it_takes_over_a_minute(void **state)
+{
+    dc_autojson json_t *events = collect_events(100 * DC_GIB);
+    const char *message = dc_json_text_or_empty(json_array_get(events, 0), "message");
+
+    (void)state;
+    assert_int_equal(json_array_size(events), 1);
+    assert_non_null(strstr(message, "about 14 minutes"));
+    assert_non_null(strstr(message, "storageclass gp3 " DC_NOTE_ZERO_BEYOND_IMAGE "=false"));
+    assert_null(collect_events(7 * DC_GIB));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(exempt_unless_data_may_be_left),
+        cmocka_unit_test(report_once_if_it_takes_over_a_minute),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
