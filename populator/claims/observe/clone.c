@@ -555,8 +555,9 @@ static void note_origin(struct dc_entry *e, const struct dc_observation *s)
     const struct dc_obs_origin *o = &s->observed.origin;
     bool waits = o->exists && o->ready && !s->hidden && !s->observed.shared_snapshot.exists &&
                  o->pinned != DC_STRATEGY_COPY && !o->allocates && !o->by_volume && !o->lossy &&
-                 !o->other_fs && !o->other_keys && !s->observed.class.per_tenant &&
-                 o->refused <= DC_REFUSED_SIZE && o->block == s->observed.claim.block &&
+                 !dc_clone_needs_zeroing(&s->observed) && !o->other_fs && !o->other_keys &&
+                 !s->observed.class.per_tenant && o->refused <= DC_REFUSED_SIZE &&
+                 o->block == s->observed.claim.block &&
                  strcmp(o->driver, s->observed.class.provisioner) == 0;
 
     (void)snprintf(e->origin, sizeof e->origin, "%s",

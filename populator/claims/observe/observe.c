@@ -121,6 +121,17 @@ static void observe_read_only(const struct dc_observation *s, struct dc_obs_clas
         ret->read_only = modes ? DC_READ_ONLY_REFUSED : DC_READ_ONLY_UNTESTED;
 }
 
+static enum dc_clone_tail find_clone_tail(const json_t *class, bool block)
+{
+    if (!block || dc_class_exempts_tail(class))
+        return DC_CLONE_TAIL_ACCEPTABLE;
+    const struct dc_storage_traits traits = dc_class_traits(class);
+
+    if (traits.new_space == DC_SPACE_ZEROS || traits.clones_end_in_zeros)
+        return DC_CLONE_TAIL_ACCEPTABLE;
+    return traits.new_space == DC_SPACE_ERASED ? DC_CLONE_TAIL_NOISE : DC_CLONE_TAIL_UNKNOWN;
+}
+
 static void observe_class(struct dc_view *view, const struct dc_entry *e,
                           struct dc_observation *s, struct dc_obs_class *ret)
 {
@@ -140,6 +151,7 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
         .is_static = dc_class_is_static(class),
         .per_tenant = dc_class_is_per_tenant(class),
         .storage = dc_storage_of_class(view, class, s->observed.claim.block),
+        .clone_tail = find_clone_tail(class, s->observed.claim.block),
         .marked = "",
         .header_bytes = s->observed.claim.block ? dc_class_header_bytes(class) : 0,
         .provisioner = provisioner,

@@ -37,6 +37,13 @@ struct dc_obs_claim {
     uint64_t deleting_ms; /* since when it is seen to be deleting; 0: it is not */
 };
 
+/* What the driver's clone of a Block volume contains beyond the size of its source. */
+enum dc_clone_tail {
+    DC_CLONE_TAIL_ACCEPTABLE, /* Zeros, or the StorageClass is exempt from zeroing. */
+    DC_CLONE_TAIL_UNKNOWN,
+    DC_CLONE_TAIL_NOISE,
+};
+
 /* The PVC's StorageClass and its CSI driver. The route is chosen from this. */
 struct dc_obs_class {
     bool exists, wait_for_consumer;
@@ -54,6 +61,7 @@ struct dc_obs_class {
     /* Whether the driver accepts ReadOnlyMany. Only set for a PVC that has no other mode. */
     enum { DC_READ_ONLY_WORKS, DC_READ_ONLY_UNTESTED, DC_READ_ONLY_REFUSED } read_only;
     enum dc_storage storage;
+    enum dc_clone_tail clone_tail;
     const char *provisioner;
     const char *secret;    /* The parameter that selects a Secret by the PVC's name, or "". */
     const char *shared;    /* The parameter that puts several volumes in one place, or "". */

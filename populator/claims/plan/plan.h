@@ -184,6 +184,9 @@ struct dc_stall {
 void dc_stall_check(struct dc_stall *stall, const struct dc_observed *o, uint64_t pulled_bytes,
                     struct dc_action *a);
 
+/* Whether a clone must be copied so that it ends in zeros. */
+bool dc_clone_needs_zeroing(const struct dc_observed *o);
+
 /* Of one claim. Zero-initialise. */
 struct dc_cache_trouble {
     uint64_t since_ms;      /* its first warning since it has last got on; 0: none */

@@ -78,6 +78,15 @@ static bool wrong_origin(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
+/* A Clone that asks for the driver is refused only for what is known about that driver. */
+bool dc_clone_needs_zeroing(const struct dc_observed *o)
+{
+    return o->claim.request_bytes > o->origin.bytes &&
+           (o->class.clone_tail == DC_CLONE_TAIL_NOISE ||
+            (o->class.clone_tail == DC_CLONE_TAIL_UNKNOWN &&
+             o->origin.pinned != DC_STRATEGY_CSI));
+}
+
 /*
  * Why the driver's clone would be wrong, though the driver might make it; NULL: it would not.
  */
@@ -95,8 +104,8 @@ static const char *find_flaw(const struct dc_observed *o)
         (!plan_same(s->ns, o->claim.ns) || !(s->snapshot || s->by_volume)))
         return "the volume is made in the claim's namespace, and the source is no snapshot "
                "there";
-    if (o->class.header_bytes > 0 && o->claim.request_bytes > s->bytes)
-        return "an encrypted volume would not read as zeros behind the source's end";
+    if (dc_clone_needs_zeroing(o))
+        return "the PVC is larger than the source, and the driver may not zero the extra space";
     if (s->lossy && !o->claim.read_only && s->pinned != DC_STRATEGY_CSI)
         return "the driver's clones lose ACLs, attributes and hard links";
     return NULL;

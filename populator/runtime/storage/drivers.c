@@ -38,7 +38,8 @@
 
 static const struct dc_storage_traits drivers[] = {
     {"csi.decant.dev", .source = "driver/csi", .isolates_volumes = true,
-     .restores_at_once = true, .snapshots_outlive_volume = true, .profile = {.modes = "OfOb"}},
+     .clones_end_in_zeros = true, .restores_at_once = true, .snapshots_outlive_volume = true,
+     .profile = {.modes = "OfOb"}},
     /*
  * Ceph keeps what it needs to unmap an image below the staging path. An RBD snapshot that
  * is deleted while its clone lives stays in the trash, where ceph-csi neither counts nor

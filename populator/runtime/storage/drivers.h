@@ -55,6 +55,8 @@ struct dc_storage_traits {
     bool isolates_volumes;
     enum dc_volume_lifetime lifetime;
     enum dc_new_space new_space;
+    /* Whatever new_space is, a clone reads as zeros beyond the size of its source. */
+    bool clones_end_in_zeros;
     /* The access modes that can work, for each volume mode. 0 if they are not known. */
     unsigned block_modes, filesystem_modes;
     /* The parameter "encrypted" puts LUKS on the device. */

@@ -56,6 +56,10 @@ static void override_volumes(const json_t *class, struct dc_storage_traits *t)
         t->new_space = DC_SPACE_ZEROS;
     if (dc_is_declared(class, DC_NOTE_ZEROED, "false") && t->new_space == DC_SPACE_ZEROS)
         t->new_space = DC_SPACE_UNKNOWN;
+    /* oldData is a parameter of decant-csi. */
+    if (dc_is_declared(class, DC_NOTE_ZEROED, "false") ||
+        dc_parameter_is_on(dc_class_parameter(class, "oldData")))
+        t->clones_end_in_zeros = false;
     if (modes != 0)
         t->block_modes = t->filesystem_modes = modes;
 }

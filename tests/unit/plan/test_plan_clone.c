@@ -509,8 +509,10 @@ static void at_gone(struct dc_observed *o)
     X(tenant_of_snapshot, snapshot, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.per_tenant = true; o->origin.ns = o->claim.ns) \
     X(tenant_of_volume, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.per_tenant = o->origin.by_volume = true; o->origin.ns = o->claim.ns) \
     X(tenant_copy_source, copy_source, CREATE_PROXY, Provisioning, "Provisioning", o->proxy.state = DC_PROXY_MISSING) \
-    X(encrypted_larger, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.header_bytes = 1; o->origin.bytes = o->claim.request_bytes - 1) \
-    X(encrypted_alike, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.header_bytes = 1; o->origin.bytes = o->claim.request_bytes) \
+    X(encrypted_larger, clone, REST, Failed, "CloneRefused", o->origin.pinned = DC_STRATEGY_CSI; o->class.clone_tail = DC_CLONE_TAIL_NOISE; o->origin.bytes = o->claim.request_bytes - 1) \
+    X(unknown_tail_pinned, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->origin.pinned = DC_STRATEGY_CSI; o->class.clone_tail = DC_CLONE_TAIL_UNKNOWN; o->origin.bytes = o->claim.request_bytes - 1) \
+    X(unknown_tail, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->origin.pinned = DC_STRATEGY_NONE; o->origin.driver = o->class.provisioner; o->origin.block = o->claim.block; o->class.clone_tail = DC_CLONE_TAIL_UNKNOWN; o->origin.bytes = o->claim.request_bytes - 1) \
+    X(encrypted_alike, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.header_bytes = 1; o->class.clone_tail = DC_CLONE_TAIL_NOISE; o->origin.bytes = o->claim.request_bytes) \
     X(encrypted_copy, copy, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->class.header_bytes = 1; o->origin.bytes = o->claim.request_bytes; o->claim.block = true; o->origin.pinned = DC_STRATEGY_COPY) \
     X(lossy, clone, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", o->origin.lossy = o->origin.direct = true) \
     X(lossy_view, clone, SHARE_SNAPSHOT, Provisioning, "Snapshotting", o->origin.lossy = o->claim.read_only = true) \
