@@ -53,6 +53,11 @@ static int check_disk(struct witness *w)
     return dc_pattern_compare(w->fd, w->seed, DC_PATTERN_BYTES, &w->err);
 }
 
+static int check_start(struct witness *w)
+{
+    return dc_pattern_compare_start(w->fd, w->seed, &w->err);
+}
+
 static int check_zeros(struct witness *w)
 {
     return dc_pattern_compare(w->fd, w->seed, 0, &w->err);
@@ -162,7 +167,7 @@ static int run_task(struct witness *w, const char *name, const char *path)
         {"check-disk", check_disk, O_RDONLY},   {"check-zeros", check_zeros, O_RDONLY},
         {"write-disk", write_disk, O_WRONLY},   {"check-empty", check_empty, O_RDONLY},
         {"check-tree", check_tree, O_RDONLY},   {"write-tree", write_tree, O_RDONLY},
-        {"remove-tree", remove_tree, O_RDONLY},
+        {"remove-tree", remove_tree, O_RDONLY}, {"check-start", check_start, O_RDONLY},
     };
 
     for (size_t i = 0; i < DC_LEN(tasks); i++) {

@@ -14,6 +14,7 @@
 #include "runtime/storage/drivers.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/storage_class.h"
+#include "runtime/storage/traits.h"
 
 #define OPTION      "--direct-driver"
 #define LISTED_ONLY "--listed-drivers-only"
@@ -116,9 +117,13 @@ static void check_settings(const json_t *class, struct cli_findings *f)
     static const struct {
         const char *note, *one, *other;
     } settings[] = {
-        {DC_NOTE_FILL_MODE, "direct", "worker"}, {DC_NOTE_PER_TENANT, "true", "false"},
-        {DC_NOTE_ZEROED, "true", "false"},       {DC_NOTE_EXACT_RESTORES, "true", "false"},
-        {DC_NOTE_PRIVATE, "true", "false"},      {DC_NOTE_BACKGROUND_RESTORES, "true", "false"},
+        {DC_NOTE_FILL_MODE, "direct", "worker"},
+        {DC_NOTE_PER_TENANT, "true", "false"},
+        {DC_NOTE_ZEROED, "true", "false"},
+        {DC_NOTE_EXACT_RESTORES, "true", "false"},
+        {DC_NOTE_PRIVATE, "true", "false"},
+        {DC_NOTE_BACKGROUND_RESTORES, "true", "false"},
+        {DC_NOTE_ZERO_BEYOND_IMAGE, "true", "false"},
     };
 
     for (size_t i = 0; i < DC_LEN(settings); i++) {
@@ -131,6 +136,23 @@ static void check_settings(const json_t *class, struct cli_findings *f)
                             dc_json_text_or_empty(class, "metadata.name"), note, value,
                             settings[i].one, settings[i].other);
     }
+}
+
+/* An administrator who has set the annotation to either value has decided. */
+static void check_zeroing(const json_t *class, struct cli_findings *f)
+{
+    const char *name = dc_json_text_or_empty(class, "metadata.name");
+
+    if (dc_class_traits(class).new_space != DC_SPACE_ERASED ||
+        dc_json_annotation(class, DC_NOTE_ZERO_BEYOND_IMAGE))
+        return;
+    dc_autofree char *advice = dc_asprintf(DC_EXEMPT_TAIL_COMMAND, name);
+
+    cli_add_finding(
+        f, CLI_NOTE, "drivers", advice,
+        "StorageClass %s: Block volumes are zeroed to their end, which is slow, although "
+        "new disks of this driver contain nobody's data",
+        name);
 }
 
 /* Whether claims of the class can be filled, as far as can be seen. */
@@ -187,8 +209,12 @@ void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f)
     if (!cli_usable(&s->list[CLI_CLASSES], "drivers", "storage classes", "", f) ||
         !cli_usable(&s->list[CLI_DRIVERS], "drivers", "CSIDriver objects", "", f))
         return;
-    json_array_foreach (s->list[CLI_CLASSES].body, i, class)
-        good += check_class(s, class, f);
+    json_array_foreach (s->list[CLI_CLASSES].body, i, class) {
+        if (!check_class(s, class, f))
+            continue;
+        good++;
+        check_zeroing(class, f);
+    }
     if (good == 0)
         cli_add_finding(
             f, CLI_WRONG, "drivers",

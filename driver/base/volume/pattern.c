@@ -42,7 +42,8 @@ int dc_pattern_write(int fd, uint64_t seed, struct dc_err *err)
     return fsync(fd) == 0 ? 0 : dc_fail(err, DC_DEVICE, errno, "flush");
 }
 
-int dc_pattern_compare(int fd, uint64_t seed, uint64_t bytes, struct dc_err *err)
+static int compare_until(int fd, uint64_t seed, uint64_t bytes, uint64_t end,
+                         struct dc_err *err)
 {
     uint8_t wanted[PIECE], found[PIECE];
     uint64_t off = 0;
@@ -51,6 +52,7 @@ int dc_pattern_compare(int fd, uint64_t seed, uint64_t bytes, struct dc_err *err
         len = dc_file_read_at(fd, found, PIECE, off);
         if (len < PIECE && errno != 0)
             return dc_fail(err, DC_DEVICE, errno, "read at byte %" PRIu64, off + len);
+        len = (size_t)DC_MIN((uint64_t)len, end - off);
         make_piece(seed, off, bytes, wanted);
         if (memcmp(found, wanted, len) != 0)
             return dc_fail(err, DC_CORRUPT, 0, "the 16 KiB from byte %" PRIu64 " are not %s",
@@ -59,4 +61,14 @@ int dc_pattern_compare(int fd, uint64_t seed, uint64_t bytes, struct dc_err *err
     return off >= bytes ? 0
                         : dc_fail(err, DC_CORRUPT, 0,
                                   "the disk ends at byte %" PRIu64 ", within the image", off);
+}
+
+int dc_pattern_compare(int fd, uint64_t seed, uint64_t bytes, struct dc_err *err)
+{
+    return compare_until(fd, seed, bytes, UINT64_MAX, err);
+}
+
+int dc_pattern_compare_start(int fd, uint64_t seed, struct dc_err *err)
+{
+    return compare_until(fd, seed, DC_PATTERN_BYTES, DC_PATTERN_BYTES, err);
 }

@@ -17,3 +17,6 @@ int dc_pattern_write(int fd, uint64_t seed, struct dc_err *err);
  * zeros.
  */
 int dc_pattern_compare(int fd, uint64_t seed, uint64_t bytes, struct dc_err *err);
+
+/* Compare with the whole pattern, and ignore what follows it. */
+int dc_pattern_compare_start(int fd, uint64_t seed, struct dc_err *err);

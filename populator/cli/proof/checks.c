@@ -103,7 +103,8 @@ static int require_block(const struct proof *p, struct dc_err *err)
 
 static int check_zeros(struct proof *p, struct dc_err *err)
 {
-    const bool is_assumed = dc_class_traits(p->class).new_space == DC_SPACE_ZEROS;
+    const enum dc_new_space space = dc_class_traits(p->class).new_space;
+    const bool is_assumed = space == DC_SPACE_ZEROS;
 
     if (try_plain(p, "old", true, "write-disk", err) != 0) {
         p->lacks_block = err->kind == DC_UNSUPPORTED;
@@ -111,9 +112,12 @@ static int check_zeros(struct proof *p, struct dc_err *err)
             dc_err_clear(err);
         return p->lacks_block ? require_block(p, err) : -1;
     }
+    if (space == DC_SPACE_ERASED && !dc_json_annotation(p->class, DC_NOTE_ZERO_BEYOND_IMAGE))
+        proof_advise(p, DC_NOTE_ZERO_BEYOND_IMAGE, "false",
+                     "saves time, and new disks of this driver contain nobody's data");
     if (proof_discard_claim(p, "old", err) == 0 &&
         try_plain(p, "new", true, "check-zeros", err) == 0) {
-        if (!is_assumed)
+        if (space == DC_SPACE_UNKNOWN)
             proof_advise(p, DC_NOTE_ZEROED, "true",
                          "saves zeroing, but only if the driver's manual promises zeros");
         return pass_with(p, "a new device reads as zeros, after one with data was deleted");
@@ -221,7 +225,9 @@ static int try_mode(struct proof *p, const char *mode, bool block, struct dc_err
     if (strcmp(find_mode(p, role), mode) != 0)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the controller's options do not allow %s mode",
                        mode);
-    return pass_with(p, "a pod has read the image, and zeros up to the end");
+    return pass_with(p, "a pod has read the image%s",
+                     block && dc_class_exempts_tail(p->class) ? ""
+                                                              : ", and zeros up to the end");
 }
 
 static int require_agent(struct proof *p, struct dc_err *err)
@@ -315,6 +321,13 @@ static int check_non_root(struct proof *p, struct dc_err *err)
     return dc_wrap(err, "fsGroup has no effect, so pods need the supplemental group 107");
 }
 
+static int compare_export(const struct proof *p, int image, struct dc_err *err)
+{
+    return !p->lacks_block && dc_class_exempts_tail(p->class)
+               ? dc_pattern_compare_start(image, p->seed, err)
+               : dc_pattern_compare(image, p->seed, DC_PATTERN_BYTES, err);
+}
+
 static int check_export(struct proof *p, struct dc_err *err)
 {
     if (require_disk(p, err) != 0 || proof_require_allowed_directory(p, "disk", err) != 0 ||
@@ -322,7 +335,7 @@ static int check_export(struct proof *p, struct dc_err *err)
         return -1;
     dc_autoclose int image = proof_open_file(p, "export.img", O_RDONLY, err);
 
-    if (image < 0 || dc_pattern_compare(image, p->seed, DC_PATTERN_BYTES, err) != 0 ||
+    if (image < 0 || compare_export(p, image, err) != 0 ||
         proof_witness(p, "disk", "check-disk", err) != 0)
         return -1;
     return pass_with(p, "the download is right, and the claim's pod starts afterwards");

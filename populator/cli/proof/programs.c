@@ -17,6 +17,7 @@
 #include "base/time/clock.h"
 #include "cli/proof/proof.h"
 #include "kube/object.h"
+#include "runtime/storage/storage_class.h"
 
 #define DEVICE "/dev/volume"
 #define MOUNT  "/volume"
@@ -31,6 +32,8 @@ static json_t *make_container(const struct proof *p, const char *task, bool bloc
         json_array_get(dc_json_at(p->template, "template.spec.containers"), 0);
     const char *mounted = strcmp(task, "check-disk") == 0 ? MOUNT "/" DC_IMAGE_NAME : MOUNT;
 
+    if (block && strcmp(task, "check-disk") == 0 && dc_class_exempts_tail(p->class))
+        task = "check-start";
     return json_pack("{ss sO sO* sO* s[ssso] s[{ss ss}]}", "name", "witness", "image",
                      json_object_get(worker, "image"), "imagePullPolicy",
                      json_object_get(worker, "imagePullPolicy"), "resources",

@@ -157,7 +157,7 @@ static void known_drivers_are_direct(void **state)
              "[{\"metadata\":{\"name\":\"fast\"},\"provisioner\":\"ebs.csi.aws.com\"}]");
         list(&s, CLI_DRIVERS, "[{\"metadata\":{\"name\":\"ebs.csi.aws.com\"}}]");
         cli_check_drivers(&s, f);
-        assert_int_equal(f->n, 1);
+        assert_int_equal(f->n, 2); /* The second one is about zeroing. */
         assert_string_equal(f->item[0].text, options[i].says);
         cli_findings_done(f);
         for (size_t k = 0; k < CLI_LISTS; k++)
@@ -181,6 +181,32 @@ static void misspelt_settings_are_named(void **state)
     cli_check_drivers(&s, f);
     assert_non_null(strstr(f->item[0].text, "is \"workers\"; expected direct or worker"));
     assert_null(strstr(f->item[1].text, "reads-as-zeros"));
+    cli_findings_done(f);
+    for (size_t k = 0; k < CLI_LISTS; k++)
+        cli_question_done(&s.list[k]);
+}
+
+static void exemption_is_recommended_until_somebody_decides(void **state)
+{
+    struct cli_observation s = {.ns = "decant-system"};
+    dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
+    unsigned recommended = 0;
+
+    (void)state;
+    list(&s, CLI_CLASSES,
+         "[{\"provisioner\":\"ebs.csi.aws.com\",\"metadata\":{\"name\":\"gp3\"}},"
+         "{\"provisioner\":\"topolvm.io\",\"metadata\":{\"name\":\"lvm\"}},"
+         "{\"provisioner\":\"ebs.csi.aws.com\",\"metadata\":{\"name\":\"io2\",\"annotations\":{"
+         "\"populator.cdi.kubevirt.io/zero-beyond-image\":\"true\"}}}]");
+    list(&s, CLI_DRIVERS,
+         "[{\"metadata\":{\"name\":\"ebs.csi.aws.com\"}},"
+         "{\"metadata\":{\"name\":\"topolvm.io\"}}]");
+    cli_check_drivers(&s, f);
+    for (size_t i = 0; i < f->n; i++)
+        recommended += strstr(f->item[i].text, "zeroed") != NULL;
+    assert_int_equal(recommended, 1);
+    assert_string_equal(f->item[1].advice, "kubectl annotate --overwrite storageclass gp3 "
+                                           "populator.cdi.kubevirt.io/zero-beyond-image=false");
     cli_findings_done(f);
     for (size_t k = 0; k < CLI_LISTS; k++)
         cli_question_done(&s.list[k]);
@@ -333,6 +359,7 @@ int main(void)
         cmocka_unit_test(drivers_are_judged),
         cmocka_unit_test(known_drivers_are_direct),
         cmocka_unit_test(misspelt_settings_are_named),
+        cmocka_unit_test(exemption_is_recommended_until_somebody_decides),
         cmocka_unit_test(devices_need_the_runtimes_option),
         cmocka_unit_test(advice_is_for_the_installer),
         cmocka_unit_test(installations_are_found),
