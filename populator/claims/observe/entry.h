@@ -13,6 +13,7 @@
 #include "agents/source.h"
 #include "kube/object.h"
 #include "observe/backlog.h"
+#include "observe/entry_text.h"
 #include "plan/plan.h"
 #include "runtime/names.h"
 
@@ -20,17 +21,6 @@
 
 struct dc_entry;
 struct dc_fill_stream;
-
-/* Texts are NULL when empty, to save memory with thousands of PVCs. Longer ones are cut. */
-#define DC_TEXT_SIZE 640
-/* Keep a copy of value. False: out of memory, and then there is none. */
-bool dc_text_set(char **text, const char *value);
-
-/* As everybody reads it; "": there is none. Borrowed. */
-static inline const char *dc_text(const char *text)
-{
-    return text ? text : "";
-}
 
 /* The source is asked again if its answer is older. */
 #define DC_PROBE_FRESH_MS 10000u
