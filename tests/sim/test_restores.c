@@ -590,6 +590,9 @@ static void restore_rounded_volumes(void)
               "Succeeded", "Complete", "");
     assert_int_equal(dc_json_quantity(claim_of("copy", 0), "status.capacity.storage"),
                      2 * DC_GIB);
+    /* This also frees the old volume, which was kept for its snapshots. */
+    sim_patch(sim_get(DC_KUBE_STORAGECLASS, NULL, "strict"),
+              "{metadata: {annotations: {" SIM_SNAPSHOTS_OUTLIVE ": 'true'}}}");
     await_volumes(2);
 }
 
@@ -608,6 +611,50 @@ static void fail_where_the_driver_refuses(void)
     await_end(restore, "Failed", "CopyFailed", "pool");
     assert_true(runs(0));
     await_volumes(1);
+}
+
+/* Restores in place on storage that deletes snapshots with their volume. Returns the old PV. */
+static const json_t *replace_volume_with_snapshots(void)
+{
+    create_strict_class("lazyCopies: 'true'");
+    prepare(1, 1, "Retain");
+
+    const json_t *old = volume_of(claim_of("db", 0)), *restore = create_restore("back", STOP);
+    await_end(restore, "Succeeded", "Complete", "");
+    sim_settle();
+    assert_non_null(sim_latest(old));
+    assert_true(has_policy(claim_of("db", 0), "Delete"));
+    sim_require_if_calm(sim_events(restore, "OldVolumeKept") == 1);
+    return old;
+}
+
+static void delete_snapshots(void)
+{
+    sim_each (snapshot, DC_KUBE_WORKLOADSNAPSHOT, NS)
+        sim_delete(snapshot);
+}
+
+static void keep_the_old_volume_for_its_snapshots(void)
+{
+    const json_t *old = replace_volume_with_snapshots();
+
+    undo_and_expect(sim_get(DC_KUBE_WORKLOADRESTORE, NS, "back"), STOP, "later");
+    /* The volume that the undo has replaced has no snapshots. */
+    sim_await(sim_count(DC_KUBE_PV, NULL) == 2);
+    assert_non_null(sim_latest(old));
+    delete_snapshots();
+    await_volumes(1);
+}
+
+static void spare_an_old_volume_that_was_used_again(void)
+{
+    const json_t *old = replace_volume_with_snapshots();
+
+    sim_patch(old, "{spec: {claimRef: {name: rescued, uid: another}}}");
+    delete_snapshots();
+    sim_settle();
+    assert_non_null(sim_latest(old));
+    sim_patch(old, "{spec: {persistentVolumeReclaimPolicy: Delete}}");
 }
 
 static struct dc_claims_settings claims = {
@@ -645,6 +692,8 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(go_on_without_an_undo, .max_runs = 2),
     SCENARIO(go_on_when_the_undo_is_refused, .max_runs = 1, .serve = refuse_snapshots,
              .allows = SIM_FORBIDDEN),
+    SCENARIO(keep_the_old_volume_for_its_snapshots, .max_runs = 4),
+    SCENARIO(spare_an_old_volume_that_was_used_again, .max_runs = 1),
     SCENARIO(restore_rounded_volumes, .max_runs = 2),
     SCENARIO(fail_where_the_driver_refuses, .max_runs = 1),
 };

@@ -275,6 +275,8 @@ static bool follow_read(struct dc_view *v, const json_t *restore, struct state *
         out->step = READ_NAMED;
         out->tolerant = true;
     } else if (dc_json_at(restore, "status.phase")) {
+        out->incomplete |= !dc_json_put(found, "classes",
+                                        json_pack("O", dc_view_all(v, DC_KUBE_STORAGECLASS)));
         continue_restore(v, restore, found, s, out);
     } else {
         begin_restore(v, restore, found, out);
@@ -468,11 +470,18 @@ static const struct dc_reconciler health = {
     .reconcile = dc_health_refresh,
 };
 
-static const struct dc_reconciler *const reconcilers[] = {&restores, &health};
+static const struct dc_reconciler *const reconcilers[] = {&restores, &health,
+                                                          &dc_wr_old_volume_reconciler};
 static const struct dc_watch watches[] = {
-    {.kind = DC_KUBE_WORKLOADSNAPSHOT}, {.kind = DC_KUBE_PVC},        {.kind = DC_KUBE_PV},
-    {.kind = DC_KUBE_STORAGECLASS},     {.kind = DC_KUBE_POD},        {.kind = DC_KUBE_CLONE},
-    {.kind = DC_KUBE_POPULATION},       {.kind = DC_KUBE_DATAVOLUME},
+    {.kind = DC_KUBE_WORKLOADSNAPSHOT},
+    {.kind = DC_KUBE_PVC},
+    {.kind = DC_KUBE_PV},
+    {.kind = DC_KUBE_STORAGECLASS},
+    {.kind = DC_KUBE_POD},
+    {.kind = DC_KUBE_CLONE},
+    {.kind = DC_KUBE_POPULATION},
+    {.kind = DC_KUBE_DATAVOLUME},
+    {.kind = DC_KUBE_SNAPSHOTCONTENT},
 };
 static const enum dc_kube_kind kinds[] = {DC_KUBE_WORKLOADRESTORE, DC_KUBE_WORKLOADSNAPSHOT,
                                           DC_KUBE_CLONE};

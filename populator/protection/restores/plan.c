@@ -72,6 +72,8 @@ static enum dc_wr_step replace_claim(const struct dc_wr_volume *v)
 
     if (v->claim.is == DC_WR_FOREIGN_CLAIM)
         return DC_WR_WAIT_FOR_FOREIGN;
+    if (v->claim.endangers_snapshots)
+        return DC_WR_KEEP_OLD;
     if (v->claim.refilled)
         return DC_WR_MARK_DATA_VOLUME;
     if (v->claim.is == DC_WR_OLD && !v->claim.bound)

@@ -45,6 +45,8 @@ struct dc_wr_volume {
         enum dc_wr_claim is;
         bool deleting, bound;
         bool refilled; /* a DataVolume would create it again, and fill it from its source */
+        /* Deleting it would delete its volume, and perhaps that volume's snapshots. */
+        bool endangers_snapshots;
     } claim;
     bool noted; /* the status says which PersistentVolume it is */
     struct {
@@ -64,6 +66,7 @@ enum dc_wr_step {
     DC_WR_NOTE, /* into the status, with the next one that is written */
     DC_WR_KEEP,
     DC_WR_COMPLETE, /* until `replacing` */
+    DC_WR_KEEP_OLD,
     DC_WR_MARK_DATA_VOLUME,
     DC_WR_DELETE_COPY,
     DC_WR_WAIT_FOR_VOLUME,

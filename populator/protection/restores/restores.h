@@ -67,7 +67,7 @@ bool dc_wr_pod_ends_with(const json_t *pod, const json_t *workload);
 /*
  * found: {"restores", "claims", "pods", "populations", "clones", "dataVolumes": arrays of the namespace; "namespace";
  * "snapshot"; "workload": the target; "volumes", "revisions", "undos": PersistentVolumes, ControllerRevisions and the
- * WorkloadSnapshot of status.undo by their names}.
+ * WorkloadSnapshot of status.undo by their names; "classes": all StorageClasses}.
  * What is not there is absent.
  */
 struct dc_wr_observation {
@@ -119,6 +119,15 @@ json_t *dc_wr_undo_make(const struct dc_wr_observation *s);
 /* Sets status.undo. False: out of memory. */
 bool dc_wr_note_undo(json_t *status, const struct dc_wr_observation *s,
                      const struct dc_wr_plan *plan, const char *now);
+
+/* --- old_volumes.c: replaced PVs that snapshots may depend on --- */
+
+/* Whether deleting the PV's PVC may destroy snapshots. classes is an array of StorageClasses. */
+bool dc_wr_endangers_snapshots(const json_t *volume, const json_t *classes);
+void dc_wr_keep_old_volume(struct dc_outcome *out, const json_t *volume, const json_t *claim);
+bool dc_wr_is_kept_for_snapshots(const json_t *volume);
+/* Gives such a PV its reclaim policy back when its last snapshot is gone. */
+extern const struct dc_reconciler dc_wr_old_volume_reconciler;
 
 /* --- status.c --- */
 

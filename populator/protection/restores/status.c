@@ -25,6 +25,7 @@ static bool note_volume(json_t *volume, const struct dc_wr_objects *x, bool repl
          json_object_set(volume, "reclaimPolicy", dc_json_at(x->pv, POLICY)) != 0))
         return false;
     return replacing || !dc_json_text_is(x->old_pv, POLICY, "Retain") ||
+           dc_wr_is_kept_for_snapshots(x->old_pv) ||
            dc_json_put(volume, "reclaimPolicy", json_string("Retain"));
 }
 

@@ -25,6 +25,9 @@ const struct dc_kept_description dc_kept_reasons[DC_KEPT_VOLUME_REASONS] = {
          "If nobody needs its data, delete it with", true},
     [DC_KEPT_STATIC] = {"Static", "it is a static volume with partly written data",
                         "Erase its storage, and create the PV again after you run", false},
+    [DC_KEPT_HAS_SNAPSHOTS] =
+        {"HasSnapshots", "its snapshots may be lost without it",
+         "Decant deletes it after its last snapshot. To delete it sooner, run", true},
 };
 
 bool dc_volume_is_retained(const json_t *volume)

@@ -7,6 +7,8 @@
 #define SIM_DRIVER "csi.example.org"
 /* A class with allowedTopologies creates volumes for the first zone that it lists. */
 #define SIM_ZONE "topology.kubernetes.io/zone"
+/* An annotation of the StorageClass "fast". Decant knows nothing else about the driver. */
+#define SIM_SNAPSHOTS_OUTLIVE "populator.cdi.kubevirt.io/snapshots-outlive-volume"
 /*
  * For the metadata of a class: nothing else tells Decant that this driver's volumes are
  * private.

@@ -501,7 +501,8 @@ static void install_driver(void)
     sim_create("{kind: CSIDriver, metadata: {name: " SIM_DRIVER
                "}, spec: {attachRequired: false}}\n---\n"
                "{kind: StorageClass, provisioner: " SIM_DRIVER ", metadata: {name: fast, "
-               "annotations: {storageclass.kubernetes.io/is-default-class: 'true'}}}\n---\n"
+               "annotations: {storageclass.kubernetes.io/is-default-class: "
+               "'true', " SIM_SNAPSHOTS_OUTLIVE ": 'true'}}}\n---\n"
                "{kind: StorageClass, provisioner: " SIM_DRIVER ", metadata: {name: late}, "
                "volumeBindingMode: WaitForFirstConsumer}");
 }
