@@ -231,6 +231,24 @@ static void profile_asks_for_snapshots(void)
     sim_settle();
 }
 
+static void snapshot_may_need_its_volume(void)
+{
+    sim_patch(sim_get(DC_KUBE_STORAGECLASS, NULL, "fast"),
+              "{metadata: {annotations: {" SIM_SNAPSHOTS_OUTLIVE ": null}}}");
+    const json_t *cron = prepare_cron(ONCE ", importsToKeep: 1"), *claim = get_image();
+
+    sim_patch(sim_get(DC_KUBE_STORAGEPROFILE, NULL, "fast"),
+              "{spec: {dataImportCronSourceFormat: snapshot}}");
+    sim_await(sim_kind(get_image()) == DC_KUBE_SNAPSHOT);
+    sim_settle();
+    assert_non_null(sim_latest(claim));
+
+    const json_t *snapshot = get_image();
+    publish_version(cron, "v2");
+    sim_await(!sim_latest(claim));
+    assert_null(sim_latest(snapshot));
+}
+
 static void profile_asks_for_claims_again(void)
 {
     const json_t *cron = prepare_cron(ONCE), *claim = get_image();
@@ -656,6 +674,7 @@ const struct sim_scenario cron_scenarios[] = {
     {SCENARIO(source_comes_late), .max_runs = 4},
     {SCENARIO(profile_asks_for_snapshots), .check = check_images, .max_runs = 8},
     {SCENARIO(profile_asks_for_claims_again), .check = check_images, .max_runs = 4},
+    {SCENARIO(snapshot_may_need_its_volume), .check = check_images, .max_runs = 1},
     {SCENARIO(snapshots_go_with_their_cron), .max_runs = 2},
     {SCENARIO(copies_are_no_images), .check = check_images, .max_runs = 2},
     {SCENARIO(needed_images_stay), .check = check_images, .max_runs = 4},

@@ -11,6 +11,7 @@
 #include "base/num.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/storage_class.h"
+#include "runtime/storage/traits.h"
 
 /* --- Whose it is --- */
 
@@ -250,6 +251,10 @@ bool dc_ic_observe_image(struct dc_view *v, const char *ns, const char *name,
         /* Only then does the snapshot stand for its data. */
         ret->has_claim = dv && !dc_json_is_deleting(dv) &&
                          (is_taken_of(snapshot, dv) || is_restored_from(dv, snapshot));
+        ret->needs_claim =
+            ret->has_claim && !is_restored_from(dv, snapshot) &&
+            !dc_class_traits(dc_class_of(v, dc_view_get(v, DC_KUBE_PVC, ns, name)))
+                 .snapshots_outlive_volume;
         return true;
     }
     if (kind == DC_KUBE_PVC) {

@@ -209,6 +209,8 @@ static const char *find_claim(const struct dc_ic_observed *o)
     for (size_t i = 0; i < o->n_images; i++) {
         const struct dc_ic_image *image = &o->images[i];
 
+        if (image->needs_claim)
+            continue;
         if (image->has_claim && image->step == DC_IC_COMPLETE && !image->deleting &&
             !image->needed && !is_named(o, image->name, false) && !is_wanted_as_claim(o, image))
             return image->name;

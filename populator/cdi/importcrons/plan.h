@@ -44,6 +44,7 @@ struct dc_ic_image {
         may_have_data; /* although it is not COMPLETE: it is restored, or its status is behind */
     bool snapshot;
     bool has_claim;    /* of a snapshot: its DataVolume is there, too               */
+    bool needs_claim;  /* of a snapshot: deleting that volume may destroy it        */
     bool has_snapshot; /* of a DataVolume: not ready (see problem), or not wanted   */
     int64_t
         rejected_s; /* when it was begun, if it has a checksum and has failed for good; else 0 */
