@@ -229,6 +229,15 @@ spec:
                   type: string
                   format: date-time
                   description: Of a schedule, from when on the next complete snapshot is overdue.
+                lastEviction:
+                  type: object
+                  description: The last time that a schedule made room on a volume that had reached its snapshot limit.
+                  properties:
+                    neededBy: {type: string, maxLength: 253, description: The new snapshot that needed the room.}
+                    snapshotName:
+                      type: string
+                      maxLength: 253
+                      description: The snapshot that was selected for deletion. Not set if another deletion was already in progress.
                 lastRequest:
                   type: object
                   description: Of a schedule, the latest spec.backupRequest that it has taken up.

@@ -10,5 +10,5 @@ decant_room(runtime CONVERSION
         schedule/schedule.c schedule/scheduled_snapshot.c
         storage/bundle.c storage/claim_data.c storage/class_lookup.c
         storage/destroy.c storage/kept_volume.c storage/new_claim.c storage/private_storage.c storage/storage_class.c
-        storage/driver_variants.c storage/drivers.c storage/traits.c storage/volume_snapshots.c
+        storage/driver_errors.c storage/driver_variants.c storage/drivers.c storage/traits.c storage/volume_snapshots.c
     LINK decant_base decant_web decant_net decant_kube decant_rpc PkgConfig::OPENSSL)

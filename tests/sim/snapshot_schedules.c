@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "runtime/process/runtime.h"
+#include "runtime/storage/traits.h"
+#include "sim/neighbours/storage.h"
 
 #define OF_DATA "kind: PersistentVolumeClaim, name: data"
 #define OF_ALL  "kind: PersistentVolumeClaim, selector: {}"
@@ -321,6 +323,76 @@ void schedule_deletes_what_it_may(void)
     snapshot_world.refuses = NULL;
     sim_within(20 * SIM_MINUTE, strcmp(list_members(schedule), "4") == 0);
     sim_await(!has_message(schedule, "cannot be deleted"));
+    sim_delete(schedule);
+}
+
+/* --- Limits on the snapshots of a volume --- */
+
+static void set_driver_limit(int limit)
+{
+    sim_set_traits_at(sim_get_handle(sim_get(DC_KUBE_PVC, NS, "data")),
+                      sim_yaml("{snapshotLimit: '%d'}", limit), 0);
+}
+
+static const json_t *take_three_of_seven(void)
+{
+    sim_allow_faults(false);
+    const json_t *schedule = create_schedule("schedule: '@hourly', snapshotsToKeep: 7");
+
+    for (int number = 1; number <= 3; number++)
+        (void)await_member(schedule, number);
+    sim_allow_faults(true);
+    return schedule;
+}
+
+static void await_failure(const json_t *schedule, int64_t number)
+{
+    sim_within(2 * SIM_HOUR,
+               dc_json_text_is(find_member(schedule, number), "status.phase", "Failed"));
+}
+
+void schedule_meets_the_drivers_limit(void)
+{
+    const json_t *schedule = take_three_of_seven();
+
+    set_driver_limit(3);
+    (void)sim_patch(find_member(schedule, 1), "{spec: {hold: true}}");
+    (void)await_member(schedule, 4);
+    expect_members(schedule, "1 3 4");
+    sim_require_if_calm(sim_events(schedule, "SnapshotEvicted") == 1);
+
+    /* All that remains is held, or is the last good one. */
+    (void)sim_patch(find_member(schedule, 3), "{spec: {hold: true}}");
+    await_failure(schedule, 5);
+    expect_members(schedule, "1 3 4 5");
+    sim_require_if_calm(sim_events(schedule, "SnapshotLimitReached") > 0);
+    sim_delete(schedule);
+}
+
+void schedule_evicts_one_at_a_time(void)
+{
+    const json_t *schedule = take_three_of_seven();
+
+    set_driver_limit(0);
+    sim_within(2 * SIM_HOUR, !find_member(schedule, 1));
+    sim_stop_controller();
+    sim_start_controller(NULL);
+    await_failure(schedule, 4);
+    expect_members(schedule, "2 3 4");
+    sim_delete(schedule);
+}
+
+void schedule_respects_a_declared_limit(void)
+{
+    const json_t *schedule = take_three_of_seven();
+
+    (void)sim_patch(sim_get(DC_KUBE_STORAGECLASS, NULL, "fast"),
+                    "{metadata: {annotations: {" DC_NOTE_MAX_SNAPSHOTS ": '3'}}}");
+    sim_within(2 * SIM_HOUR, sim_get(DC_KUBE_WORKLOADSNAPSHOT, NS, "db-20260105-040000"));
+    assert_int_equal(sim_count(DC_KUBE_SNAPSHOTCONTENT, NULL), 2);
+    sim_require_if_calm(sim_now() < 4 * SIM_HOUR + SIM_MINUTE);
+    (void)await_member(schedule, 4);
+    expect_members(schedule, "2 3 4");
     sim_delete(schedule);
 }
 

@@ -45,5 +45,8 @@ void schedule_spares_what_is_read(void);
 void schedule_outlasts_hung_storage(void);
 void schedule_makes_room(void);
 void schedule_deletes_what_it_may(void);
+void schedule_meets_the_drivers_limit(void);
+void schedule_evicts_one_at_a_time(void);
+void schedule_respects_a_declared_limit(void);
 void schedule_that_never_comes(void);
 void time_to_live(void);

@@ -575,6 +575,9 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(schedule_outlasts_hung_storage, .max_runs = 1),
     SCENARIO(schedule_makes_room, .max_runs = 1),
     SCENARIO(schedule_deletes_what_it_may, .max_runs = 1),
+    SCENARIO(schedule_meets_the_drivers_limit, .max_runs = 4),
+    SCENARIO(schedule_evicts_one_at_a_time, .max_runs = 4),
+    SCENARIO(schedule_respects_a_declared_limit, .max_runs = 4),
     SCENARIO(schedule_that_never_comes, .max_runs = 1),
     SCENARIO(time_to_live, .max_runs = 1),
 };

@@ -116,6 +116,10 @@ static const struct dc_reconciler *const reconcilers[] = {&dc_ws_snapshot_reconc
 static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_SNAPSHOT},
     {.kind = DC_KUBE_GROUPSNAPSHOT},
+    {.kind = DC_KUBE_SNAPSHOTCONTENT},
+    {.kind = DC_KUBE_PVC},
+    {.kind = DC_KUBE_PV},
+    {.kind = DC_KUBE_STORAGECLASS},
     {.kind = DC_KUBE_WORKLOADRESTORE, .matters = has_other_phase},
     {.kind = DC_KUBE_VOLUMEEXPORT, .matters = has_other_phase},
 };

@@ -14,6 +14,7 @@
 #include "runtime/storage/destroy.h"
 #include "snapshots/schedule_check.h"
 #include "snapshots/schedule_plan.h"
+#include "snapshots/snapshot_limit.h"
 
 enum { STARTING = DC_WS_READING_VOLUMES + 1, REMOVING }; /* view->step */
 
@@ -25,6 +26,7 @@ struct memory {
     char removing[DC_SCHEDULED_NAME_SIZE]; /* the last one that it tried to delete */
     char refused[DC_SCHEDULED_NAME_SIZE];  /* the last one whose delete was refused */
     char undeleted[DC_SCHEDULED_NAME_SIZE], why_undeleted[DC_WS_TEXT_SIZE]; /* the first */
+    bool is_default_limit_confirmed;
 };
 
 static bool is_in_phase(const json_t *object, const char *one, const char *other)
@@ -334,20 +336,21 @@ static json_t *make_status(const json_t *schedule, const json_t *members, const 
     const bool takes = plan->action == DC_WS_SCHEDULE_TAKE;
 
     return json_pack(
-        "{ss sb so* so* ss* so* so so}", "phase", "Scheduled", "readyToUse", false,
+        "{ss sb so* so* ss* so* so so sO*}", "phase", "Scheduled", "readyToUse", false,
         "lastRequest", make_request(schedule, takes ? starting : NULL), "lastScheduleTime",
         takes && plan->is_due ? make_time(plan->due_s)
                               : json_incref(dc_json_at(schedule, "status.lastScheduleTime")),
         "startingSnapshot", starting[0] ? starting : NULL, "lastSuccessfulTime",
         make_time(plan->success_s), "overdueTime", make_time(plan->overdue_s), "adoptedUntil",
-        make_time(find_adopted_until(schedule, members)));
+        make_time(find_adopted_until(schedule, members)), "lastEviction",
+        dc_json_at(schedule, "status.lastEviction"));
 }
 
 /* --- The reconciler --- */
 
-static void apply_plan(struct dc_view *v, const json_t *schedule, const json_t *members,
-                       struct memory *m, const struct dc_ws_schedule_plan *plan,
-                       struct dc_outcome *out)
+static void report_plan(struct dc_view *v, const json_t *schedule, const json_t *members,
+                        struct memory *m, const struct dc_ws_schedule_plan *plan,
+                        struct dc_outcome *out)
 {
     if (plan->action == DC_WS_SCHEDULE_TAKE)
         choose_name(v, m, schedule, plan->due_s);
@@ -358,6 +361,27 @@ static void apply_plan(struct dc_view *v, const json_t *schedule, const json_t *
     if (plan->action == DC_WS_SCHEDULE_TAKE && find_new_request(schedule))
         dc_add_event(out, DC_KUBE_NORMAL, "BackupRequested", "snapshot %s is taken on request",
                      m->starting);
+}
+
+/* Returns true if making room takes the place of the plan's action. */
+static bool make_room(struct dc_view *v, const json_t *schedule,
+                      const struct dc_ws_scheduled *o, struct memory *m,
+                      enum dc_ws_schedule_action action, struct dc_outcome *out)
+{
+    const struct dc_ws_limit_check check = {
+        .schedule = schedule,
+        .taken = o->taken,
+        .n_taken = o->n_taken,
+        .starting = action == DC_WS_SCHEDULE_CREATE ? m->starting : NULL,
+        .is_default_confirmed = &m->is_default_limit_confirmed};
+
+    return (check.starting || action == DC_WS_SCHEDULE_REST) && dc_ws_make_room(v, &check, out);
+}
+
+static void apply_plan(struct dc_view *v, const json_t *schedule, const json_t *members,
+                       struct memory *m, const struct dc_ws_schedule_plan *plan,
+                       struct dc_outcome *out)
+{
     if (plan->victim)
         (void)snprintf(m->removing, sizeof m->removing, "%s", plan->victim->name);
     out->step = plan->action == DC_WS_SCHEDULE_REMOVE ? REMOVING : STARTING;
@@ -417,7 +441,9 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
         o.n_taken == 0 && o.starting == DC_WS_STARTING_NONE && !o.requested && !o.suspended;
     o.obstacle = is_untried && m->check.problem[0] ? m->check.problem : NULL;
     dc_ws_plan_schedule(&o, &plan);
-    apply_plan(v, schedule, members, m, &plan, out);
+    report_plan(v, schedule, members, m, &plan, out);
+    if (!make_room(v, schedule, &o, m, plan.action, out))
+        apply_plan(v, schedule, members, m, &plan, out);
     if (is_untried && plan.action == DC_WS_SCHEDULE_REST)
         dc_ws_check_start(v, schedule, &m->check, out);
 }

@@ -88,6 +88,11 @@ struct dc_storage_traits {
 /* Never NULL. */
 const struct dc_storage_traits *dc_driver_traits(const char *driver);
 
+/* --- driver_errors.c --- */
+
+/* Whether a VolumeSnapshot's error reports that the volume has too many snapshots. */
+bool dc_is_snapshot_limit_error(const char *message);
+
 /* --- driver_variants.c --- */
 
 enum dc_driver_match { DC_DRIVER_KNOWN, DC_DRIVER_UNKNOWN, DC_DRIVER_PARAMETERS_UNKNOWN };

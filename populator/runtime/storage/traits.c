@@ -64,13 +64,20 @@ static void override_volumes(const json_t *class, struct dc_storage_traits *t)
         t->block_modes = t->filesystem_modes = modes;
 }
 
-static void override_snapshots(const json_t *class, struct dc_storage_traits *t)
+bool dc_get_declared_snapshot_limit(const json_t *class, unsigned *ret)
 {
     const char *limit = dc_json_annotation(class, DC_NOTE_MAX_SNAPSHOTS);
     uint64_t count;
 
-    if (limit && dc_parse_u64(limit, &count) && count <= UINT_MAX)
-        t->max_snapshots = (unsigned)count;
+    if (!limit || !dc_parse_u64(limit, &count) || count > UINT_MAX)
+        return false;
+    *ret = (unsigned)count;
+    return true;
+}
+
+static void override_snapshots(const json_t *class, struct dc_storage_traits *t)
+{
+    (void)dc_get_declared_snapshot_limit(class, &t->max_snapshots);
     t->snapshots_cross_zones =
         dc_declared_or(class, DC_NOTE_SNAPSHOTS_CROSS_ZONES, t->snapshots_cross_zones);
     t->snapshots_outlive_volume =

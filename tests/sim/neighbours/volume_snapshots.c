@@ -6,6 +6,7 @@
  *     a class -> its claim is protected -> a content -> cut -> ready -> the claim is let go
  */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/time/clock.h"
@@ -219,6 +220,19 @@ static uint64_t measure_volume(const char *handle)
     return 0;
 }
 
+static bool is_at_snapshot_limit(const char *volume)
+{
+    const char *limit = dc_json_str(sim_traits_at(volume), "snapshotLimit");
+    long count = 0;
+
+    if (!limit)
+        return false;
+    sim_each (content, DC_KUBE_SNAPSHOTCONTENT, NULL)
+        count += dc_json_text_is(content, "spec.source.volumeHandle", volume) &&
+                 dc_json_at(content, "status.snapshotHandle");
+    return count >= strtol(limit, NULL, 10);
+}
+
 static void cut_snapshot(const json_t *content)
 {
     const char *volume = dc_json_str(content, "spec.source.volumeHandle");
@@ -227,6 +241,10 @@ static void cut_snapshot(const json_t *content)
 
     if (dc_json_text_is(sim_traits_at(volume), "snapshots", "false")) {
         tell_error(content, "the driver takes no snapshots of this volume");
+        return;
+    }
+    if (volume && is_at_snapshot_limit(volume)) {
+        tell_error(content, "the volume has too many snapshots");
         return;
     }
     if (volume && sim_content_at(volume)) {

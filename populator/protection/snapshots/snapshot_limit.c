@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+/* snapshots/snapshot_limit.c - finds a volume at its snapshot limit, and evicts a snapshot of it. */
+#include "snapshots/snapshot_limit.h"
+
+#include "runtime/storage/destroy.h"
+#include "runtime/storage/traits.h"
+#include "runtime/storage/volume_snapshots.h"
+
+/* How long a new snapshot waits for the storage to delete an old one. */
+#define DELETION_TIMEOUT_MS 300000
+
+struct full_volume {
+    const char *claim;
+    const json_t *contents; /* Its VolumeSnapshotContents. */
+    unsigned count;         /* How many of them exist in the storage. */
+};
+
+/* item is from status.volumes of the schedule's latest snapshot that has any. */
+static bool is_at_limit(struct dc_view *v, const struct dc_ws_limit_check *c,
+                        const json_t *item, struct full_volume *ret)
+{
+    const char *ns = dc_namespace(c->schedule);
+    const json_t *claim = dc_view_get(v, DC_KUBE_PVC, ns, dc_json_str(item, "claimName"));
+    const json_t *volume =
+        dc_view_get(v, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
+    const json_t *class = dc_class_of(v, volume), *content;
+    const unsigned limit = dc_volume_traits(volume, class).max_snapshots;
+    unsigned declared;
+    size_t i;
+
+    *ret = (struct full_volume){.claim = dc_name(claim),
+                                .contents = dc_list_snapshots_of(v, volume)};
+    json_array_foreach (ret->contents, i, content)
+        ret->count += dc_json_str(content, "status.snapshotHandle") != NULL;
+    if (c->starting && dc_get_declared_snapshot_limit(class, &declared))
+        return declared > 0 && ret->count >= declared;
+    if (c->starting)
+        return *c->is_default_confirmed && limit > 0 && ret->count == limit;
+
+    const json_t *attempt =
+        dc_view_get(v, DC_KUBE_SNAPSHOT, ns, dc_json_str(item, "volumeSnapshotName"));
+    if (dc_json_at(attempt, "status.creationTime") ||
+        !dc_is_snapshot_limit_error(dc_json_text_or_empty(attempt, "status.error.message")))
+        return false;
+    *c->is_default_confirmed |= ret->count == limit;
+    return true;
+}
+
+/* Returns the name of the snapshot that needs room on *ret, or NULL if none does. */
+static const char *find_full_volume(struct dc_view *v, const struct dc_ws_limit_check *c,
+                                    struct full_volume *ret)
+{
+    const struct dc_ws_taken *latest = NULL;
+    const json_t *item;
+    size_t i;
+
+    for (i = 0; i < c->n_taken; i++)
+        if (c->taken[i].volumes)
+            latest = &c->taken[i];
+    if (!latest || (latest->ended && !c->starting))
+        return NULL;
+    json_array_foreach (latest->volumes, i, item)
+        if (is_at_limit(v, c, item, ret))
+            return c->starting ? c->starting : latest->name;
+    return NULL;
+}
+
+/* A deletion passes from the WorkloadSnapshot to the VolumeSnapshot, and then to its content. */
+static bool is_being_deleted(struct dc_view *v, const json_t *content)
+{
+    const json_t *snapshot = dc_view_get(
+        v, DC_KUBE_SNAPSHOT, dc_json_str(content, "spec.volumeSnapshotRef.namespace"),
+        dc_json_str(content, "spec.volumeSnapshotRef.name"));
+    const char *owner =
+        dc_json_str(dc_json_find(dc_json_at(snapshot, "metadata.ownerReferences"), "kind",
+                                 "WorkloadSnapshot"),
+                    "uid");
+
+    return dc_json_is_deleting(content) || dc_json_is_deleting(snapshot) ||
+           (owner && !dc_view_by_uid(v, DC_KUBE_WORKLOADSNAPSHOT, owner));
+}
+
+static const json_t *find_pending_deletion(struct dc_view *v, const struct full_volume *full)
+{
+    const json_t *content;
+    size_t i;
+
+    json_array_foreach (full->contents, i, content)
+        if (dc_json_str(content, "status.snapshotHandle") && is_being_deleted(v, content))
+            return content;
+    return NULL;
+}
+
+/* Neither a snapshot of the PVC's previous volume nor a retained one would free anything. */
+static const struct dc_ws_taken *find_oldest_evictable(const struct dc_ws_limit_check *c,
+                                                       const struct full_volume *full)
+{
+    for (size_t i = 0; i < c->n_taken; i++) {
+        const json_t *item = dc_json_find(c->taken[i].volumes, "claimName", full->claim);
+        const json_t *content = dc_json_find(full->contents, "spec.volumeSnapshotRef.name",
+                                             dc_json_text_or_empty(item, "volumeSnapshotName"));
+
+        if (c->taken[i].succeeded &&
+            dc_json_text_is(content, "spec.deletionPolicy", "Delete") &&
+            !dc_ws_must_stay(c->taken, c->n_taken, i))
+            return &c->taken[i];
+    }
+    return NULL;
+}
+
+static void evict_snapshot(const json_t *schedule, const struct dc_ws_taken *victim,
+                           const struct full_volume *full, struct dc_outcome *out)
+{
+    dc_add_event(out, DC_KUBE_WARNING, "SnapshotEvicted",
+                 "PVC %s has reached its limit of %u snapshots, so %s is deleted to make room. "
+                 "Keep fewer snapshots, "
+                 "or raise the driver's limit and set " DC_NOTE_MAX_SNAPSHOTS
+                 " on the StorageClass",
+                 full->claim, full->count, victim->name);
+    dc_destroy_unchanged(out, DC_KUBE_WORKLOADSNAPSHOT, victim->object,
+                         dc_evidence(DC_USER_ORDER, schedule));
+}
+
+bool dc_ws_make_room(struct dc_view *v, const struct dc_ws_limit_check *check,
+                     struct dc_outcome *out)
+{
+    const json_t *record = dc_json_at(check->schedule, "status.lastEviction");
+    struct full_volume full = {0};
+    const char *needed_by = find_full_volume(v, check, &full);
+
+    if (!needed_by ||
+        (check->starting && dc_is_overdue(out, v, "room for a snapshot", DELETION_TIMEOUT_MS)))
+        return false;
+
+    const json_t *pending = find_pending_deletion(v, &full);
+    const struct dc_ws_taken *victim = pending ? NULL : find_oldest_evictable(check, &full);
+    if (dc_json_text_is(record, "neededBy", needed_by)) {
+        if (victim && dc_json_text_is(record, "snapshotName", victim->name))
+            evict_snapshot(check->schedule, victim, &full, out);
+        return true;
+    }
+    if (!victim && !pending) {
+        dc_add_event(out, DC_KUBE_WARNING, "SnapshotLimitReached",
+                     "PVC %s has reached its limit of %u snapshots, and this schedule may "
+                     "delete none of them. "
+                     "Delete a snapshot of the PVC, or release a hold",
+                     full.claim, full.count);
+        return false;
+    }
+    if (pending)
+        dc_add_event(out, DC_KUBE_WARNING, "SnapshotLimitReached",
+                     "PVC %s has reached its limit of %u snapshots; waiting until "
+                     "VolumeSnapshotContent %s is deleted",
+                     full.claim, full.count, dc_name(pending));
+    /* The eviction follows once this is stored. An outdated CRD drops it, and nothing is deleted. */
+    out->incomplete |= !dc_json_put(out->status, "lastEviction",
+                                    json_pack("{ss ss*}", "neededBy", needed_by, "snapshotName",
+                                              victim ? victim->name : NULL));
+    return true;
+}
