@@ -221,6 +221,22 @@ static void fails_at_its_deadline(void)
     assert_true(sim_copies("of-a") == 1 && sim_copies("of-b") == 1);
 }
 
+static void warns_when_its_volume_is_deleted(void)
+{
+    const json_t *claim = sim_create_filled_claim(NS, "data", "v1");
+    const json_t *snapshot = take_snapshot("s", "kind: PersistentVolumeClaim, name: data", "");
+    const json_t *class =
+        sim_patch(sim_get(DC_KUBE_STORAGECLASS, NULL, "fast"),
+                  "{metadata: {annotations: {" SIM_SNAPSHOTS_OUTLIVE ": null}}}");
+
+    sim_await(has_message(snapshot, "is complete"));
+    sim_delete(claim);
+    sim_await(has_message(snapshot, "the volume of PVC data was deleted"));
+    (void)sim_patch(class, "{metadata: {annotations: {" SIM_SNAPSHOTS_OUTLIVE ": 'true'}}}");
+    sim_await(has_message(snapshot, "is complete"));
+    sim_require_if_calm(sim_events(snapshot, "SourceVolumeDeleted") == 1);
+}
+
 /* I11: what is created again under the name, labels and all, has later data. */
 static void misses_a_volume_snapshot(void)
 {
@@ -546,6 +562,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(takes_other_kinds, .max_runs = 1),
     SCENARIO(refuses_at_once, .max_runs = 2),
     SCENARIO(fails_at_its_deadline, .max_runs = 3),
+    SCENARIO(warns_when_its_volume_is_deleted, .max_runs = 1),
     SCENARIO(misses_a_volume_snapshot, .max_runs = 1),
     SCENARIO(takes_a_group, .max_runs = 12),
     SCENARIO(does_without_a_group, .max_runs = 2),

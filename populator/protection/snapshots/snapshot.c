@@ -11,6 +11,8 @@
 #include "base/num.h"
 #include "runtime/schedule/schedule.h"
 #include "runtime/storage/destroy.h"
+#include "runtime/storage/traits.h"
+#include "runtime/storage/volume_snapshots.h"
 #include "snapshots/objects.h"
 
 /* The default of spec.readyTimeoutSeconds: some storage copies terabytes first. */
@@ -341,6 +343,47 @@ static void set_ready(const struct dc_view *v, const json_t *snapshot, const cha
     out->counted = dc_series_of(c->finished, is_ready ? "succeeded" : "failed");
 }
 
+static bool may_be_lost_with_volume(struct dc_view *v, const json_t *item,
+                                    const json_t *volume_snapshot)
+{
+    const json_t *content =
+        dc_view_get(v, DC_KUBE_SNAPSHOTCONTENT, NULL,
+                    dc_json_str(volume_snapshot, "status.boundVolumeSnapshotContentName"));
+    const json_t *class = dc_view_get(v, DC_KUBE_STORAGECLASS, NULL,
+                                      dc_json_str(item, "claim.spec.storageClassName"));
+    const struct dc_storage_traits *driver =
+        dc_driver_traits(dc_json_text_or_empty(content, "spec.driver"));
+
+    return !dc_declared_or(class, DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME,
+                           driver->snapshots_outlive_volume) &&
+           dc_is_snapshot_source_deleted(v, content);
+}
+
+/*
+ * Kubernetes does not notice when a driver deletes snapshots with their volume. The snapshot stays
+ * ready, because it may have survived, and may then be the only copy.
+ */
+static void warn_of_deleted_volume(struct dc_view *v, const json_t *snapshot,
+                                   struct dc_ws_plan *plan, struct dc_outcome *out)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, item) {
+        if (!may_be_lost_with_volume(v, item,
+                                     dc_view_get(v, DC_KUBE_SNAPSHOT, dc_namespace(snapshot),
+                                                 dc_json_str(item, "volumeSnapshotName"))))
+            continue;
+        (void)snprintf(plan->message, sizeof plan->message,
+                       "the volume of PVC %s was deleted, and its driver may have deleted the "
+                       "snapshot with it. Test a restore before you rely on this snapshot",
+                       dc_json_text_or_empty(item, "claimName"));
+        if (!dc_json_text_is(find_condition(snapshot), "message", plan->message))
+            dc_add_event(out, DC_KUBE_WARNING, "SourceVolumeDeleted", "%s", plan->message);
+        return;
+    }
+}
+
 static void begin_snapshot(const struct dc_view *v, const json_t *snapshot, struct memory *m,
                            struct dc_outcome *out)
 {
@@ -524,6 +567,8 @@ static void reconcile_snapshot(struct dc_view *v, const json_t *snapshot, void *
         dc_ws_plan_deleted(&s.observed, &plan);
     else
         dc_ws_plan_next(&s.observed, &plan);
+    if (plan.ready)
+        warn_of_deleted_volume(v, snapshot, &plan, out);
     m->marked = m->marked || plan.mark == DC_WS_MARK_FROZEN;
     m->order = choose_order(&s, m, &plan);
     set_status(v, &s, m->runs, &plan, out);
