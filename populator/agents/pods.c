@@ -11,6 +11,7 @@
 #include "runtime/frame/cached_pod.h"
 #include "runtime/names.h"
 #include "runtime/process/runtime.h"
+#include "runtime/sidecars.h"
 
 /* --- Agents and workers --- */
 
@@ -54,7 +55,7 @@ bool dc_agent_pod_ready(const json_t *pod, struct dc_agent_pod *ret)
 /* One that runs listens soon: what comes before that is tried again, which costs less than probes. */
 bool dc_worker_pod_runs(const json_t *pod, struct dc_agent_pod *ret)
 {
-    const json_t *status = json_array_get(dc_json_at(pod, "status.containerStatuses"), 0);
+    const json_t *status = dc_find_worker_status(pod);
     struct dc_agent_pod found = {
         .node = dc_json_text_or_empty(pod, "spec.nodeName"),
         .address = dc_json_text_or_empty(pod, "status.podIP"),

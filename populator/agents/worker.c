@@ -23,6 +23,7 @@
 #include "plan/shared_worker.h"
 #include "runtime/certs/certs.h"
 #include "runtime/process/runtime.h"
+#include "runtime/sidecars.h"
 
 #define TLS_DIR     "/etc/decant/tls"
 #define BLOCK_PATH  "/dev/decant-volume"
@@ -463,7 +464,7 @@ static bool add_spec(json_t *pod, json_t *container, const struct dc_worker_spec
 int dc_worker_make(const struct dc_worker_spec *spec, json_t **ret, struct dc_err *err)
 {
     dc_autojson json_t *pod = json_deep_copy(dc_json_at(spec->template, "template.spec"));
-    json_t *container = json_array_get(json_object_get(pod, "containers"), 0);
+    json_t *container = dc_find_worker_container(pod);
 
     if (!container)
         return dc_fail(
@@ -471,7 +472,7 @@ int dc_worker_make(const struct dc_worker_spec *spec, json_t **ret, struct dc_er
             "PodTemplate " DC_WORKER_TEMPLATE
             " has no container; apply deploy/worker, or upgrade the chart, to restore it");
     dc_autojson json_t *meta = make_metadata(spec);
-    bool ok = meta && add_spec(pod, container, spec);
+    bool ok = meta && dc_opt_out_of_meshes(meta) && add_spec(pod, container, spec);
     json_t *made = ok ? json_pack("{ss ss sO sO}", "apiVersion", "v1", "kind", "Pod",
                                   "metadata", meta, "spec", pod)
                       : NULL;

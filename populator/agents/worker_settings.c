@@ -7,6 +7,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "runtime/names.h"
+#include "runtime/sidecars.h"
 
 /* Users write it, and the classes of the system would put their fills before the cluster's own pods. */
 const char *dc_worker_priority_class(const json_t *claim)
@@ -70,8 +71,7 @@ static bool merge_settings(json_t *pod, const json_t *status, const char *priori
            merge_member(pod, workload, "affinity") &&
            merge_member(pod, workload, "tolerations") &&
            merge_member(pod, status, "imagePullSecrets") &&
-           (!resources || merge_resources(json_array_get(json_object_get(pod, "containers"), 0),
-                                          resources)) &&
+           (!resources || merge_resources(dc_find_worker_container(pod), resources)) &&
            (!priority_class ||
             dc_json_put(pod, "priorityClassName", json_string(priority_class)));
 }

@@ -6,6 +6,7 @@
 #include "agents/pods.h"
 #include "agents/worker.h"
 #include "base/num.h"
+#include "runtime/sidecars.h"
 
 /* As often kubelet may start the container again, ever later, before the pod is given up. */
 #define RESTARTS_MAX 5
@@ -94,11 +95,6 @@ static void report_end(struct dc_worker_report *r, const json_t *pod, const json
     set_reason(r, "WorkerCrashed", how, dc_json_text_or_empty(ended, "message"));
 }
 
-static const json_t *status_of(const json_t *pod)
-{
-    return json_array_get(dc_json_at(pod, "status.containerStatuses"), 0);
-}
-
 /* The worker's own, or that of a container which is to be there before it, and does not start. */
 static const json_t *waiting_status(const json_t *pod)
 {
@@ -109,12 +105,12 @@ static const json_t *waiting_status(const json_t *pod)
         if (!is_starting(dc_json_text_or_empty(status, "state.waiting.reason")))
             return status;
     }
-    return status_of(pod);
+    return dc_find_worker_status(pod);
 }
 
 enum dc_worker_state dc_worker_state_of(const json_t *pod)
 {
-    const json_t *status = status_of(pod);
+    const json_t *status = dc_find_worker_status(pod);
     const char *phase = dc_json_text_or_empty(pod, "status.phase");
     const char *waiting = dc_json_text_or_empty(status, "state.waiting.reason");
     struct dc_agent_pod found;
@@ -146,12 +142,12 @@ void dc_worker_report(const json_t *pod, const json_t *template, const char *pro
     if (ret->state == DC_WORKER_WAITS)
         report_waiting(ret, problem, pod, waiting_status(pod));
     else if (ret->state == DC_WORKER_ENDED)
-        report_end(ret, pod, status_of(pod));
+        report_end(ret, pod, dc_find_worker_status(pod));
 }
 
 bool dc_worker_has_started(const json_t *pod)
 {
-    const json_t *status = status_of(pod);
+    const json_t *status = dc_find_worker_status(pod);
 
     return dc_json_at(status, "state.running") || dc_json_at(status, "state.terminated") ||
            dc_json_at(status, "lastState.terminated");

@@ -7,6 +7,7 @@
 #include "agents/worker.h"
 #include "base/num.h"
 #include "runtime/schedule/schedule.h"
+#include "runtime/sidecars.h"
 
 #define PREFIX      "guard-"
 #define ZONE_PREFIX PREFIX "zone-"
@@ -36,16 +37,16 @@ static json_t *make_container(const json_t *worker)
 
 static json_t *make_spec(const json_t *worker, const char *node)
 {
-    return json_pack(
-        "{ss s[o] sO* ss* s[{ss}] sb sb si s{sb si s{ss}}}", "nodeName", node,             /* */
-        "containers", make_container(json_array_get(dc_json_at(worker, "containers"), 0)), /* */
-        "imagePullSecrets", dc_json_at(worker, "imagePullSecrets"),                        /* */
-        "serviceAccountName", dc_json_str(worker, "serviceAccountName"),                   /* */
-        "tolerations", "operator", "Exists",                        /* as agents do */
-        "automountServiceAccountToken", 0, "enableServiceLinks", 0, /* */
-        "terminationGracePeriodSeconds", 0,                         /* */
-        "securityContext", "runAsNonRoot", 1, "runAsUser", DC_WORKER_UID, "seccompProfile",
-        "type", "RuntimeDefault");
+    return json_pack("{ss s[o] sO* ss* s[{ss}] sb sb si s{sb si s{ss}}}", "nodeName",
+                     node,                                                            /* */
+                     "containers", make_container(dc_find_worker_container(worker)),  /* */
+                     "imagePullSecrets", dc_json_at(worker, "imagePullSecrets"),      /* */
+                     "serviceAccountName", dc_json_str(worker, "serviceAccountName"), /* */
+                     "tolerations", "operator", "Exists", /* as agents do */
+                     "automountServiceAccountToken", 0, "enableServiceLinks", 0, /* */
+                     "terminationGracePeriodSeconds", 0,                         /* */
+                     "securityContext", "runAsNonRoot", 1, "runAsUser", DC_WORKER_UID,
+                     "seccompProfile", "type", "RuntimeDefault");
 }
 
 /* The namespace is its controller: without --force, kubectl drain refuses pods that have none. */
@@ -60,6 +61,8 @@ static json_t *make_guard(const json_t *template, const json_t *home, const json
         "ownerReferences", "apiVersion", "v1", "kind", "Namespace", "name", dc_name(home),
         "uid", dc_uid(home), "controller", 1);
 
+    if (!dc_opt_out_of_meshes(metadata))
+        return NULL;
     /* A cluster's policies may demand the labels that worker pods have. */
     (void)json_object_update_missing(json_object_get(metadata, "labels"),
                                      dc_json_at(template, "template.metadata.labels"));

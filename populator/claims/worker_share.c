@@ -12,6 +12,7 @@
 #include "base/text/buf.h"
 #include "base/time/clock.h"
 #include "plan/shared_worker.h"
+#include "runtime/sidecars.h"
 
 /* A fill of more may take longer than others should wait. */
 #define SHORT_BYTES (256u * DC_MIB)
@@ -315,7 +316,7 @@ static bool must_split(const struct dc_claims *c, struct sharer *x,
                        const struct dc_observation *s, struct dc_action *a)
 {
     const struct dc_observed *o = &s->observed;
-    const json_t *status = json_array_get(dc_json_at(s->worker, "status.containerStatuses"), 0);
+    const json_t *status = dc_find_worker_status(s->worker);
     uint64_t wait_ms;
 
     if (dc_json_int(status, "restartCount") > 0)

@@ -16,6 +16,7 @@
 #include "base/num.h"
 #include "base/text/json.h"
 #include "observe/placement.h"
+#include "runtime/sidecars.h"
 
 static void set_reason(struct dc_observation *s, const char *reason, const char *message)
 {
@@ -72,7 +73,7 @@ bool dc_worker_has_volume(const json_t *pod, const char *hidden_uid)
 {
     static const char *const lists[][2] = {{"volumeMounts", "mountPath"},
                                            {"volumeDevices", "devicePath"}};
-    const json_t *container = json_array_get(dc_json_at(pod, "spec.containers"), 0), *item;
+    const json_t *container = dc_find_worker_container(json_object_get(pod, "spec")), *item;
     size_t i;
 
     for (size_t l = 0; l < DC_LEN(lists); l++) {

@@ -17,10 +17,12 @@
 #include "base/time/clock.h"
 #include "cli/proof/proof.h"
 #include "kube/object.h"
+#include "runtime/sidecars.h"
 #include "runtime/storage/storage_class.h"
 
-#define DEVICE "/dev/volume"
-#define MOUNT  "/volume"
+#define CONTAINER "witness"
+#define DEVICE    "/dev/volume"
+#define MOUNT     "/volume"
 
 enum { ROOT = 0, ORDINARY_USER = 1000 };
 
@@ -28,13 +30,12 @@ enum { ROOT = 0, ORDINARY_USER = 1000 };
 
 static json_t *make_container(const struct proof *p, const char *task, bool block)
 {
-    const json_t *worker =
-        json_array_get(dc_json_at(p->template, "template.spec.containers"), 0);
+    const json_t *worker = dc_find_worker_container(dc_json_at(p->template, "template.spec"));
     const char *mounted = strcmp(task, "check-disk") == 0 ? MOUNT "/" DC_IMAGE_NAME : MOUNT;
 
     if (block && strcmp(task, "check-disk") == 0 && dc_class_exempts_tail(p->class))
         task = "check-start";
-    return json_pack("{ss sO sO* sO* s[ssso] s[{ss ss}]}", "name", "witness", "image",
+    return json_pack("{ss sO sO* sO* s[ssso] s[{ss ss}]}", "name", CONTAINER, "image",
                      json_object_get(worker, "image"), "imagePullPolicy",
                      json_object_get(worker, "imagePullPolicy"), "resources",
                      json_object_get(worker, "resources"), "command", DC_WITNESS, task,
@@ -100,12 +101,15 @@ static json_t *make_security_context(int user)
 static json_t *make_pod(struct proof *p, const json_t *claim, const char *task, int user)
 {
     const json_t *worker = dc_json_at(p->template, "template.spec");
+    dc_autojson json_t *metadata = json_object();
 
+    if (!dc_opt_out_of_meshes(metadata))
+        return NULL;
     return json_pack(
-        "{s{ss sb si so sO* sO* sO* so* s[o] s[{ss s{ss}}]}}", "spec", "restartPolicy", "Never",
-        "automountServiceAccountToken", 0, "terminationGracePeriodSeconds", 1,
-        "securityContext", make_security_context(user), "nodeSelector",
-        json_object_get(worker, "nodeSelector"), "tolerations",
+        "{sO s{ss sb si so sO* sO* sO* so* s[o] s[{ss s{ss}}]}}", "metadata", metadata, "spec",
+        "restartPolicy", "Never", "automountServiceAccountToken", 0,
+        "terminationGracePeriodSeconds", 1, "securityContext", make_security_context(user),
+        "nodeSelector", json_object_get(worker, "nodeSelector"), "tolerations",
         json_object_get(worker, "tolerations"), "imagePullSecrets",
         json_object_get(worker, "imagePullSecrets"), "affinity",
         make_affinity(p, dc_name(claim)), "containers",
@@ -124,7 +128,8 @@ static bool refuses_block(const char *event)
 static int look_at_provisioning(struct proof *p, const json_t *pod, const char *role,
                                 struct dc_err *err)
 {
-    const json_t *container = json_array_get(dc_json_at(pod, "spec.containers"), 0);
+    const json_t *container =
+        dc_json_find(dc_json_at(pod, "spec.containers"), "name", CONTAINER);
 
     if (dc_json_str(pod, "spec.nodeName") || !json_object_get(container, "volumeDevices") ||
         !proof_find_event(p, role, "ProvisioningFailed", err) || !refuses_block(err->msg))
@@ -140,8 +145,9 @@ static int look_at_witness(struct proof *p, const char *role, struct dc_err *err
 
     if (proof_get(p, DC_KUBE_POD, p->ns, proof_name(p, role, name), &pod, err) != 0)
         return 0;
-    const json_t *end = dc_json_at(
-        json_array_get(dc_json_at(pod, "status.containerStatuses"), 0), "state.terminated");
+    const json_t *end =
+        dc_json_at(dc_json_find(dc_json_at(pod, "status.containerStatuses"), "name", CONTAINER),
+                   "state.terminated");
     const char *message = dc_json_text_or_empty(end, "message");
 
     if (!end)

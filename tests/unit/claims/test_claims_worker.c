@@ -546,9 +546,31 @@ static void test_upload(void **state)
     dc_rotation_done(&ca);
 }
 
+static void test_sidecars(void **state)
+{
+    dc_autojson json_t *plain = make(template, false, false);
+    dc_autojson json_t *meshed =
+        make("{'template':{'metadata':{'annotations':{'sidecar.istio.io/inject':'true'}},"
+             "'spec':{'containers':[{'name':'a-proxy'},{'name':'decant-node','ports':[{'name':'"
+             "fills','containerPort':9443}]}]}}}",
+             false, false);
+
+    (void)state;
+    assert_string_equal(dc_json_label(plain, "sidecar.istio.io/inject"), "false");
+    assert_string_equal(dc_json_annotation(plain, "linkerd.io/inject"), "disabled");
+    assert_null(dc_json_label(meshed, "sidecar.istio.io/inject"));
+    assert_null(json_object_get(container(meshed), "args"));
+    assert_true(dc_json_put(meshed, "status",
+                            observe_parse("{'podIP':'10.0.0.7','containerStatuses':["
+                                          "{'name':'a-proxy','state':{'waiting':{}}},{'name':'"
+                                          "decant-node','state':{'running':{}}}]}")));
+    assert_int_equal(dc_worker_state_of(meshed), DC_WORKER_RUNS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_sidecars),
         cmocka_unit_test(test_pod),
         cmocka_unit_test(test_copy),
         cmocka_unit_test(test_apart),
