@@ -32,9 +32,33 @@
 
 #define ANY_MODE (DC_RWO | DC_ROX | DC_RWX)
 #define DIRECT   .serves_agents = true, .isolates_volumes = true, .restores_at_once = true
-#define CLOUD_DISK                                               \
-    .lifetime = DC_OUTLIVES_NODES, .new_space = DC_SPACE_ERASED, \
-    .snapshots_cross_zones = true, .snapshots_outlive_volume = true
+
+/* A cloud's disks are the same for its CSI driver and for its in-tree provisioner. */
+#define CLOUD_DISK      .lifetime = DC_OUTLIVES_NODES, .new_space = DC_SPACE_ERASED
+#define CLOUD_SNAPSHOTS .snapshots_cross_zones = true, .snapshots_outlive_volume = true
+#define EBS_DISK                                             \
+    CLOUD_DISK, .sources.lifetime = "Amazon EBS User Guide", \
+                .sources.new_space = "Amazon EBS User Guide: Data protection"
+#define EBS_MODES                                               \
+    .block_modes = DC_RWO | DC_RWX, .filesystem_modes = DC_RWO, \
+    .sources.modes = "aws-ebs-csi-driver: isValidCapability"
+#define EBS_SNAPSHOTS                                                \
+    CLOUD_SNAPSHOTS, .sources.cross_zones = "Amazon EBS User Guide", \
+                     .sources.outlive_volume = "Amazon EBS User Guide: Delete a snapshot"
+#define GOOGLE_DISK                                                    \
+    CLOUD_DISK, .sources.lifetime = "Compute Engine: Persistent Disk", \
+                .sources.new_space = "Compute Engine: deleting a disk discards its keys"
+#define AZURE_DISK                                                                             \
+    CLOUD_DISK, .block_modes = ANY_MODE, .filesystem_modes = DC_RWO, .needs_max_shares = true, \
+                .sources.new_space = "Azure guidance for secure isolation: Data deletion",     \
+                .sources.modes = "azuredisk-csi-driver: IsValidVolumeCapabilities"
+#define TOPOLVM                                                                          \
+    .source = "topolvm: internal/driver", DIRECT, .lifetime = DC_LOST_WITH_NODE,         \
+    .block_modes = DC_RWO, .filesystem_modes = DC_RWO, .snapshots_outlive_volume = true, \
+    .sources.modes = "topolvm: NodePublishVolume",                                       \
+    .sources.cross_zones = "topolvm: docs/limitations.md",                               \
+    .sources.outlive_volume = "topolvm: docs/limitations.md (thin snapshots only)",      \
+    .profile = {.modes = "ObOf", .clone = "copy"}
 
 static const struct dc_storage_traits drivers[] = {
     {"csi.decant.dev", .source = "driver/csi", .isolates_volumes = true,
@@ -49,61 +73,100 @@ static const struct dc_storage_traits drivers[] = {
      .was_run = true, .lifetime = DC_OUTLIVES_NODES, .new_space = DC_SPACE_ZEROS,
      .block_modes = ANY_MODE, .filesystem_modes = DC_RWO | DC_ROX, .encrypts_with_luks = true,
      .snapshots_outlive_volume = true, .prefers_volume_clones = true,
+     .sources.modes = "ceph-csi: internal/rbd/controllerserver.go",
+     .sources.outlive_volume = "ceph-csi: docs/design/proposals/rbd-snap-clone.md",
      .profile = {.modes = "XbObOf", .clone = "csi-clone"}},
     {"cephfs.csi.ceph.com", .source = "ceph-csi: internal/cephfs", DIRECT, .is_prefixed = true,
      .was_run = true, .lifetime = DC_OUTLIVES_NODES, .filesystem_modes = ANY_MODE,
      .snapshots_outlive_volume = true, .restores_slowly = true, .restores_lose_metadata = true,
+     .sources.outlive_volume = "ceph-csi: RetainSnapshots in internal/cephfs/core/volume.go",
      .profile = {.modes = "XfOf", .clone = "csi-clone"}},
     /* Devices are found by the publish context's devicePath. */
-    {"ebs.csi.aws.com", .source = "aws-ebs-csi-driver: pkg/driver", DIRECT, CLOUD_DISK,
-     .block_modes = DC_RWO | DC_RWX, .filesystem_modes = DC_RWO, .profile = {.modes = "Ob"}},
-    /* EKS Auto Mode has the same disks, but its node plugin is not public. */
-    {"ebs.csi.eks.amazonaws.com", .source = "as for ebs.csi.aws.com", CLOUD_DISK,
-     .isolates_volumes = true, .restores_at_once = true, .block_modes = DC_RWO | DC_RWX,
-     .filesystem_modes = DC_RWO, .profile = {.modes = "Ob", .least = "1Gi"}},
+    {"ebs.csi.aws.com", .source = "aws-ebs-csi-driver: pkg/driver", DIRECT, EBS_DISK, EBS_MODES,
+     EBS_SNAPSHOTS, .profile = {.modes = "Ob"}},
+    /* EKS Auto Mode has the same disks, but its driver is not public. */
+    {"ebs.csi.eks.amazonaws.com", .source = "as for ebs.csi.aws.com", EBS_DISK, EBS_SNAPSHOTS,
+     .isolates_volumes = true, .profile = {.modes = "Ob", .least = "1Gi"}},
     /*
- * Devices are found by the volume's ID. Some releases tried to switch the device off in
- * NodeUnstageVolume, which never took effect.
- */
+     * Devices are found by the volume's ID. Some releases tried to switch the device off in
+     * NodeUnstageVolume, which never took effect.
+     */
     {"pd.csi.storage.gke.io",
      .source = "gcp-compute-persistent-disk-csi-driver: pkg/gce-pd-csi-driver", DIRECT,
-     CLOUD_DISK, .block_modes = ANY_MODE, .filesystem_modes = DC_RWO | DC_ROX,
+     GOOGLE_DISK, CLOUD_SNAPSHOTS, .block_modes = ANY_MODE, .filesystem_modes = DC_RWO | DC_ROX,
+     .sources.modes = "gcp-compute-persistent-disk-csi-driver: validateVolumeCapability",
+     .sources.cross_zones = "Compute Engine: About archive and standard disk snapshots",
+     .sources.outlive_volume = "Compute Engine: About archive and standard disk snapshots",
+     .has_hyperdisks = true,
      .profile = {.modes = "ObOf", .clone = "snapshot", .snapshots = true}},
     /* Devices are found by the publish context's LUN. */
-    {"disk.csi.azure.com", .source = "azuredisk-csi-driver: pkg/azuredisk", DIRECT, CLOUD_DISK,
-     .filesystem_modes = DC_RWO, .profile = {.modes = "Ob"}},
-    /* Devices are found by the publish context's diskUUID. */
-    {"csi.vsphere.vmware.com", .source = "vsphere-csi-driver: pkg/csi/service", DIRECT,
-     .lifetime = DC_OUTLIVES_NODES, .max_snapshots = 3, .restores_same_size = true,
-     .profile = {.modes = "ObOf"}},
-    {"driver.longhorn.io", .source = "longhorn-manager: csi, controller/volume_controller.go",
-     .isolates_volumes = true, .restores_same_size = true, .profile = {.modes = "Ob"}},
+    {"disk.csi.azure.com", .source = "azuredisk-csi-driver: pkg/azuredisk", DIRECT, AZURE_DISK,
+     CLOUD_SNAPSHOTS, .max_snapshots = 500,
+     .sources.cross_zones = "azuredisk-csi-driver: deploy/example/snapshot/README.md",
+     .sources.outlive_volume = "Azure: Managed disk snapshots",
+     .sources.max_snapshots = "Azure: restrictions of incremental snapshots",
+     .profile = {.modes = "Ob"}},
     /*
- * TopoLVM neither stages nor attaches, and creates the device node at the target path
- * itself. The second row has its older name.
- */
-    {"topolvm.io", .source = "topolvm: internal/driver", DIRECT, .lifetime = DC_LOST_WITH_NODE,
-     .profile = {.modes = "ObOf", .clone = "copy"}},
-    {"topolvm.cybozu.com", .source = "topolvm: internal/driver", DIRECT,
-     .lifetime = DC_LOST_WITH_NODE, .profile = {.modes = "ObOf", .clone = "copy"}},
+     * Devices are found by the publish context's diskUUID. The driver treats every ReadOnlyMany
+     * volume as a file share, so a disk that was populated as ReadWriteOnce cannot become one.
+     */
+    {"csi.vsphere.vmware.com", .source = "vsphere-csi-driver: pkg/csi/service", DIRECT,
+     .lifetime = DC_OUTLIVES_NODES, .block_modes = DC_RWO, .filesystem_modes = DC_RWO | DC_RWX,
+     .max_snapshots = 3, .restores_same_size = true,
+     .sources.modes = "vsphere-csi-driver: IsValidVolumeCapabilities",
+     .sources.outlive_volume = "vsphere-csi-driver: DeleteVolume fails while snapshots exist",
+     .sources.max_snapshots = "vsphere-csi-driver: DefaultGlobalMaxSnapshotsPerBlockVolume",
+     .sources.restores = "vsphere-csi-driver: pkg/csi/service/vanilla/controller.go",
+     .profile = {.modes = "ObOf"}},
+    /* CreateVolume refuses ReadOnlyMany, but ControllerPublishVolume shares such a volume. */
+    {"driver.longhorn.io", .source = "longhorn-manager: csi/controller_server.go",
+     .isolates_volumes = true, .max_snapshots = 250, .restores_same_size = true,
+     .sources.outlive_volume = "longhorn-manager: syncVolume deletes them",
+     .sources.max_snapshots = "longhorn-manager: MaxSnapshotNum",
+     .sources.restores = "longhorn-manager: CreateVolume, verifyDataSourceForVolumeCreation",
+     .profile = {.modes = "Ob"}},
+    /*
+     * TopoLVM neither stages nor attaches, and creates the device node at the target path
+     * itself. The second row has its older name.
+     */
+    {"topolvm.io", TOPOLVM},
+    {"topolvm.cybozu.com", TOPOLVM},
     /* LINSTOR does not stage. The publish context contains the device or the NFS export. */
     {"linstor.csi.linbit.com",
      .source = "linstor-csi: pkg/driver/driver.go, pkg/client/linstor.go", DIRECT,
-     .skips_journal = true, .profile = {.modes = "XbObOfRbRf"}},
+     .skips_journal = true, .snapshots_outlive_volume = true,
+     .sources.outlive_volume = "linstor-csi: CHANGELOG.md, pkg/client/linstor.go",
+     .profile = {.modes = "XbObOfRbRf"}},
     /*
- * OpenEBS LVM and ZFS do not stage, and allow one mount at a time, which ends with
- * NodeUnpublishVolume.
- */
+     * OpenEBS LVM and ZFS do not stage, and allow one mount at a time, which ends with
+     * NodeUnpublishVolume.
+     */
     {"local.csi.openebs.io", .source = "lvm-localpv: pkg/driver, pkg/lvm", DIRECT,
-     .lifetime = DC_LOST_WITH_NODE},
+     .lifetime = DC_LOST_WITH_NODE,
+     .sources.outlive_volume = "lvm-localpv: DeleteVolume fails while snapshots exist"},
     {"zfs.csi.openebs.io", .source = "zfs-localpv: pkg/driver, pkg/zfs", DIRECT,
-     .lifetime = DC_LOST_WITH_NODE, .restores_same_size = true},
+     .lifetime = DC_LOST_WITH_NODE, .restores_same_size = true,
+     .sources.outlive_volume = "zfs-localpv: buildVolumeDestroyArgs destroys them",
+     .sources.restores = "zfs-localpv: pkg/driver/controller.go"},
     /* Mayastor connects in NodeStageVolume to the publish context's URI. */
     {"io.openebs.csi-mayastor", .source = "mayastor-control-plane: control-plane/csi-driver",
-     DIRECT, .restores_same_size = true},
+     DIRECT, .restores_same_size = true,
+     .sources.restores = "mayastor-control-plane: control-plane/agents"},
     /* Staging does nothing, and publishing binds a directory or a loop device. */
     {"hostpath.csi.k8s.io", .source = "csi-driver-host-path: pkg/hostpath", DIRECT,
-     .was_run = true, .lifetime = DC_LOST_WITH_NODE, .snapshots_outlive_volume = true},
+     .was_run = true, .lifetime = DC_LOST_WITH_NODE, .snapshots_outlive_volume = true,
+     .sources.outlive_volume = "csi-driver-host-path: loadFromSnapshot reads a separate file"},
+
+    /* In-tree provisioners, whose calls Kubernetes translates for the CSI drivers. */
+    {"kubernetes.io/aws-ebs", .source = "as for ebs.csi.aws.com", EBS_DISK, EBS_MODES,
+     .profile = {.modes = "Ob"}},
+    {"kubernetes.io/azure-disk", .source = "as for disk.csi.azure.com", AZURE_DISK,
+     .profile = {.modes = "Ob"}},
+    {"kubernetes.io/gce-pd", .source = "as for pd.csi.storage.gke.io", GOOGLE_DISK,
+     .block_modes = DC_RWO | DC_ROX, .filesystem_modes = DC_RWO | DC_ROX,
+     .sources.modes = "csi-translation-lib: plugins/gce_pd.go", .profile = {.modes = "ObOf"}},
+    {"kubernetes.io/vsphere-volume", .source = "as for csi.vsphere.vmware.com",
+     .lifetime = DC_OUTLIVES_NODES},
 
     /* Of the remaining drivers, only the profile is known. */
     {"kubevirt.io.hostpath-provisioner", .profile = {.modes = "Of"}},
@@ -127,10 +190,7 @@ static const struct dc_storage_traits drivers[] = {
     {"csi-powermax.dellemc.com", .profile = {.modes = "XbObOfRb", .clone = "csi-clone"}},
     {"csi-powerstore.dellemc.com", .profile = {.modes = "XbObOfRb", .clone = "copy"}},
     {"csi-isilon.dellemc.com", .profile = {.modes = "XfOfRf", .clone = "csi-clone"}},
-    {"kubernetes.io/aws-ebs", .profile = {.modes = "Ob"}},
     {"efs.csi.aws.com", .profile = {.modes = "XfOf"}},
-    {"kubernetes.io/azure-disk", .profile = {.modes = "Ob"}},
-    {"kubernetes.io/gce-pd", .profile = {.modes = "ObOf"}},
     {"cinder.csi.openstack.org", .profile = {.modes = "ObOf"}},
     {"csi.ovirt.org", .profile = {.modes = "ObOf"}},
     {"hspc.csi.hitachi.com",

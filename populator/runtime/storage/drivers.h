@@ -46,6 +46,11 @@ struct dc_storage_traits {
     bool is_prefixed;
     /* Where the traits were looked up, or NULL if only the profile is known. */
     const char *source;
+    /* The evidence for single traits. Where one is NULL, `source` applies. */
+    struct {
+        const char *lifetime, *new_space, *modes;
+        const char *cross_zones, *outlive_volume, *max_snapshots, *restores;
+    } sources;
 
     /* The node plugin serves an agent as it serves kubelet. */
     bool serves_agents;
@@ -59,6 +64,10 @@ struct dc_storage_traits {
     bool clones_end_in_zeros;
     /* The access modes that can work, for each volume mode. 0 if they are not known. */
     unsigned block_modes, filesystem_modes;
+    /* Only ReadWriteOnce works unless the parameter "maxShares" is 2 or more. */
+    bool needs_max_shares;
+    /* The access modes are not known if the parameter "type" selects a Hyperdisk. */
+    bool has_hyperdisks;
     /* The parameter "encrypted" puts LUKS on the device. */
     bool encrypts_with_luks;
     /* A read-only volume is mounted without replaying its journal. */
@@ -68,7 +77,7 @@ struct dc_storage_traits {
     bool snapshots_cross_zones;
     /* Deleting a volume leaves its snapshots usable. */
     bool snapshots_outlive_volume;
-    /* How many snapshots one volume can have. 0 if no limit is known. */
+    /* How many snapshots one volume can have by default. 0 if no limit is known. */
     unsigned max_snapshots;
     /* A PVC is better cloned directly than through a snapshot. */
     bool prefers_volume_clones;

@@ -88,6 +88,18 @@ static void override_snapshots(const json_t *class, struct dc_storage_traits *t)
         !dc_declared_or(class, DC_NOTE_EXACT_RESTORES, !t->restores_lose_metadata);
 }
 
+static void apply_sharing_parameters(const json_t *class, struct dc_storage_traits *t)
+{
+    const char *shares = dc_class_parameter(class, "maxShares");
+    const char *type = dc_class_parameter(class, "type");
+    uint64_t count;
+
+    if (t->needs_max_shares && !(shares && dc_parse_u64(shares, &count) && count >= 2))
+        t->block_modes = DC_RWO;
+    if (t->has_hyperdisks && type && strcasestr(type, "hyperdisk"))
+        t->block_modes = t->filesystem_modes = 0;
+}
+
 static struct dc_storage_traits resolve_traits(const char *driver, const char *encrypted,
                                                const json_t *class)
 {
@@ -96,6 +108,7 @@ static struct dc_storage_traits resolve_traits(const char *driver, const char *e
     /* Zeros on the device decrypt to noise. */
     if (traits.encrypts_with_luks && dc_parameter_is_on(encrypted))
         traits.new_space = DC_SPACE_ERASED;
+    apply_sharing_parameters(class, &traits);
     override_volumes(class, &traits);
     override_snapshots(class, &traits);
     return traits;

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_profiles_traits.c - how parameters and annotations change the traits of a driver. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "runtime/storage/traits.h"
+
+#define EBS     "ebs.csi.aws.com"
+#define RBD     "rook-ceph.rbd.csi.ceph.com"
+#define AZURE   "disk.csi.azure.com"
+#define VSPHERE "csi.vsphere.vmware.com"
+#define UNKNOWN "csi.example.org"
+
+static struct dc_storage_traits with_annotation(const char *driver, const char *key,
+                                                const char *value)
+{
+    dc_autojson json_t *class = json_pack("{ss s{s{ss}}}", "provisioner", driver, "metadata",
+                                          "annotations", key, value);
+
+    return dc_class_traits(class);
+}
+
+static struct dc_storage_traits with_parameter(const char *driver, const char *key,
+                                               const char *value)
+{
+    dc_autojson json_t *class =
+        json_pack("{ss s{ss}}", "provisioner", driver, "parameters", key, value);
+
+    return dc_class_traits(class);
+}
+
+static void unknown_storage_gets_safe_values(void **state)
+{
+    const struct dc_storage_traits t = dc_class_traits(NULL);
+
+    (void)state;
+    assert_int_equal(t.lifetime, DC_LIFETIME_BY_AFFINITY);
+    assert_int_equal(t.new_space, DC_SPACE_UNKNOWN);
+    assert_false(t.snapshots_outlive_volume || t.snapshots_cross_zones || t.restores_at_once);
+    assert_int_equal(t.block_modes | t.filesystem_modes | t.max_snapshots, 0);
+}
+
+static void valid_annotations_override(void **state)
+{
+    (void)state;
+    assert_int_equal(with_annotation(UNKNOWN, DC_NOTE_OUTLIVES_NODES, "True").lifetime,
+                     DC_OUTLIVES_NODES);
+    assert_int_equal(with_annotation(EBS, DC_NOTE_OUTLIVES_NODES, "false").lifetime,
+                     DC_LOST_WITH_NODE);
+    assert_int_equal(with_annotation(EBS, DC_NOTE_ZEROED, "true").new_space, DC_SPACE_ZEROS);
+    assert_int_equal(with_annotation(EBS, DC_NOTE_ZEROED, "false").new_space, DC_SPACE_ERASED);
+    assert_int_equal(with_annotation(RBD, DC_NOTE_ZEROED, "false").new_space, DC_SPACE_UNKNOWN);
+    assert_int_equal(
+        with_annotation(EBS, DC_NOTE_ACCESS_MODES, "[rwop, ReadOnlyMany]").block_modes,
+        DC_RWO | DC_ROX);
+    assert_int_equal(with_annotation(VSPHERE, DC_NOTE_MAX_SNAPSHOTS, "32").max_snapshots, 32);
+    assert_int_equal(with_annotation(VSPHERE, DC_NOTE_MAX_SNAPSHOTS, "0").max_snapshots, 0);
+    assert_int_equal(
+        with_annotation(EBS, DC_NOTE_SNAPSHOTS_CROSS_ZONES, "false").snapshots_cross_zones,
+        false);
+    assert_int_equal(with_annotation(UNKNOWN, DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME, "true")
+                         .snapshots_outlive_volume,
+                     true);
+    assert_int_equal(with_annotation(EBS, DC_NOTE_BACKGROUND_RESTORES, "true").restores_at_once,
+                     false);
+    assert_int_equal(
+        with_annotation(EBS, DC_NOTE_EXACT_RESTORES, "false").restores_lose_metadata, true);
+}
+
+static void invalid_annotations_are_ignored(void **state)
+{
+    (void)state;
+    assert_int_equal(with_annotation(EBS, DC_NOTE_OUTLIVES_NODES, "no").lifetime,
+                     DC_OUTLIVES_NODES);
+    assert_int_equal(with_annotation(EBS, DC_NOTE_ACCESS_MODES, "ROX,Read").filesystem_modes,
+                     DC_RWO);
+    assert_int_equal(with_annotation(VSPHERE, DC_NOTE_MAX_SNAPSHOTS, "-1").max_snapshots, 3);
+    assert_int_equal(
+        with_annotation(VSPHERE, DC_NOTE_MAX_SNAPSHOTS, "4294967297").max_snapshots, 3);
+    assert_int_equal(with_annotation(UNKNOWN, DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME, "yes")
+                         .snapshots_outlive_volume,
+                     false);
+}
+
+static void parameters_count(void **state)
+{
+    (void)state;
+    assert_int_equal(with_parameter(AZURE, "maxShares", "1").block_modes, DC_RWO);
+    assert_int_equal(with_parameter(AZURE, "maxshares", "2").block_modes,
+                     DC_RWO | DC_ROX | DC_RWX);
+    assert_int_equal(with_parameter(AZURE, "maxShares", "2").filesystem_modes, DC_RWO);
+    assert_int_equal(
+        with_parameter("pd.csi.storage.gke.io", "type", "hyperdisk-balanced").filesystem_modes,
+        0);
+    assert_int_equal(with_parameter(RBD, "encrypted", "true").new_space, DC_SPACE_ERASED);
+}
+
+static void volumes_keep_their_own_driver(void **state)
+{
+    dc_autojson json_t *class = json_pack("{ss}", "provisioner", "kubernetes.io/aws-ebs");
+    dc_autojson json_t *volume = json_pack("{s{s{ss}}}", "spec", "csi", "driver", "topolvm.io");
+    const struct dc_storage_traits in_tree = dc_volume_traits(NULL, class);
+
+    (void)state;
+    assert_int_equal(dc_volume_traits(volume, class).lifetime, DC_LOST_WITH_NODE);
+    assert_int_equal(in_tree.lifetime, DC_OUTLIVES_NODES);
+    assert_false(in_tree.isolates_volumes || in_tree.serves_agents);
+}
+
+static void only_limits_on_the_count_are_recognised(void **state)
+{
+    (void)state;
+    assert_true(dc_is_snapshot_limit_error(
+        "code = FailedPrecondition desc = volume v reaches the configured maximum (3)"));
+    assert_true(dc_is_snapshot_limit_error("Too many snapshots"));
+    assert_false(dc_is_snapshot_limit_error("too many snapshots are pending"));
+    assert_false(
+        dc_is_snapshot_limit_error("code = ResourceExhausted desc = no space for a snapshot"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_limits_on_the_count_are_recognised),
+        cmocka_unit_test(volumes_keep_their_own_driver),
+        cmocka_unit_test(parameters_count),
+        cmocka_unit_test(invalid_annotations_are_ignored),
+        cmocka_unit_test(valid_annotations_override),
+        cmocka_unit_test(unknown_storage_gets_safe_values),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
