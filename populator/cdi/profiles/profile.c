@@ -9,6 +9,7 @@
 #include "runtime/ignored.h"
 #include "runtime/storage/drivers.h"
 #include "runtime/storage/storage_class.h"
+#include "runtime/storage/traits.h"
 
 #define NOTE_DEFAULT_SNAPSHOT_CLASS "snapshot.storage.kubernetes.io/is-default-class"
 
@@ -19,24 +20,39 @@ static const char *access_mode(char letter)
     return letter == 'X' ? "ReadWriteMany" : letter == 'R' ? "ReadOnlyMany" : "ReadWriteOnce";
 }
 
+/* Leaves out what the traits rule out. pairs is as in struct dc_profile_defaults. */
+static json_t *make_sets(const char *pairs, const struct dc_storage_traits *traits)
+{
+    dc_autojson json_t *sets = json_array();
+
+    for (const char *m = pairs; m[0]; m += 2) {
+        const unsigned possible = m[1] == 'b' ? traits->block_modes : traits->filesystem_modes;
+
+        if (possible != 0 && !(possible & dc_parse_access_modes(access_mode(m[0]))))
+            continue;
+        if (json_array_append_new(sets, json_pack("{s[s] ss}", "accessModes", access_mode(m[0]),
+                                                  "volumeMode",
+                                                  m[1] == 'b' ? "Block" : "Filesystem")) != 0)
+            return NULL;
+    }
+    return dc_steal(sets);
+}
+
 json_t *dc_profile_sets(const json_t *class, const json_t *profile)
 {
     json_t *given = dc_json_at(profile, "spec.claimPropertySets");
+    const struct dc_storage_traits traits = dc_class_traits(class);
     const struct dc_profile_defaults *driver;
-    json_t *sets;
 
     if (json_array_size(given) > 0)
         return json_incref(given);
-    sets = json_array();
     (void)dc_find_profile_defaults(class, &driver);
-    for (const char *m = driver ? driver->modes : ""; m[0]; m += 2)
-        if (json_array_append_new(sets, json_pack("{s[s] ss}", "accessModes", access_mode(m[0]),
-                                                  "volumeMode",
-                                                  m[1] == 'b' ? "Block" : "Filesystem")) != 0) {
-            json_decref(sets);
-            return NULL;
-        }
-    return sets;
+    dc_autojson json_t *sets = make_sets(driver ? driver->modes : "", &traits);
+    if (json_array_size(sets) > 0 ||
+        !dc_parse_access_modes(dc_json_annotation(class, DC_NOTE_ACCESS_MODES)))
+        return dc_steal(sets);
+    /* No default is left, so the declared modes are offered. */
+    return make_sets(driver && driver->modes[1] == 'b' ? "ObXbRb" : "OfXfRf", &traits);
 }
 
 static bool has_access_mode(const json_t *set, const json_t *wanted)

@@ -16,6 +16,7 @@
     "}},\"provisioner\":\"" provisioner "\"}"
 #define SPEC(fields)   "{\"spec\":{" fields "}}"
 #define SET(access, m) "{\"accessModes\":[\"" access "\"],\"volumeMode\":\"" m "\"}"
+#define MODES(list)    "\"populator.cdi.kubevirt.io/access-modes\":\"" list "\""
 #define OWN            SET("ReadWriteMany", "Filesystem")
 
 static json_t *parse(const char *text)
@@ -44,6 +45,12 @@ static void statuses(void **state)
         {CLASS("vpc.file.csi.ibm.io", ""), SPEC(""), "s",
          "[" OWN "," SET("ReadWriteOnce", "Filesystem") "]", "snapshot", "snapshot",
          "RecognizedProvisioner"},
+        {CLASS("efs.csi.aws.com", MODES("RWO")), SPEC(""), "",
+         "[" SET("ReadWriteOnce", "Filesystem") "]", "copy", "pvc", "RecognizedProvisioner"},
+        {CLASS("ebs.csi.aws.com", MODES("RWX")), SPEC(""), "",
+         "[" SET("ReadWriteMany", "Block") "]", "copy", "pvc", "RecognizedProvisioner"},
+        {CLASS("no.such.driver", MODES("RWX")), SPEC(""), "", "[" OWN "]", "copy", "pvc",
+         "UnrecognizedProvisioner"},
         /* Without a snapshot class it cannot be done; what people ask for stands. */
         {CLASS("vpc.file.csi.ibm.io", ""), SPEC(""), "",
          "[" OWN "," SET("ReadWriteOnce", "Filesystem") "]", "copy", "pvc",
