@@ -60,6 +60,34 @@ static void follow_a_class(void)
     assert_null(get_profile());
 }
 
+static const char *get_image_class(void)
+{
+    return dc_json_annotation(get_profile(), DC_CDI_NOTE_IMAGE_SNAPSHOT_CLASS);
+}
+
+static void use_disk_images_on_gke(void)
+{
+    create_snapshot_class("b", "pd.csi.storage.gke.io", true);
+    sim_create("{kind: StorageClass, metadata: {name: a}, provisioner: pd.csi.storage.gke.io}");
+    sim_await(prefers("b"));
+    assert_string_equal(dc_json_annotation(get_profile(), DC_CDI_NOTE_IMAGE_ONCE), "true");
+    assert_null(get_image_class());
+
+    sim_create(
+        "{kind: VolumeSnapshotClass, metadata: {name: c}, driver: pd.csi.storage.gke.io, "
+        "deletionPolicy: Delete, parameters: {snapshot-type: images}}");
+    sim_await(get_image_class());
+    assert_string_equal(get_image_class(), "c");
+
+    sim_patch(get_profile(),
+              "{metadata: {annotations: {" DC_CDI_NOTE_IMAGE_SNAPSHOT_CLASS ": b}}}");
+    sim_settle();
+    assert_string_equal(get_image_class(), "b");
+    sim_each (class, DC_KUBE_SNAPSHOTCLASS, NULL)
+        sim_delete(class);
+    sim_await(!get_image_class());
+}
+
 static void bring_another_cdi_object(void)
 {
     sim_await(dc_json_text_is(sim_get(DC_KUBE_CDI, NULL, "cdi"), "status.phase", "Deployed"));
@@ -121,6 +149,10 @@ static const struct sim_neighbour *const storage[] = {SIM_STORAGE, NULL};
 
 static const struct sim_scenario scenarios[] = {
     {.name = "follow_a_class", .controllers = profiles, .run = follow_a_class, .check = check},
+    {.name = "use_disk_images_on_gke",
+     .controllers = profiles,
+     .run = use_disk_images_on_gke,
+     .max_runs = 3},
     {.name = "bring_another_cdi_object",
      .controllers = profiles,
      .run = bring_another_cdi_object,

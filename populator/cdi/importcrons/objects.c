@@ -10,6 +10,7 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "profiles/profiles.h"
 #include "registry/reference.h"
 #include "runtime/condition.h"
 #include "runtime/ignored.h"
@@ -225,7 +226,7 @@ json_t *dc_ic_image_set_origin(json_t *image, const json_t *origin)
 
 json_t *dc_ic_image_fit(json_t *image, const json_t *profile)
 {
-    const char *once = dc_json_annotation(profile, DC_DV_NOTE_IMAGE_ONCE);
+    const char *once = dc_json_annotation(profile, DC_CDI_NOTE_IMAGE_ONCE);
     json_t *storage = dc_json_at(image, "spec.storage");
 
     if (!storage || !once || strcmp(once, "true") != 0 ||
@@ -238,7 +239,7 @@ json_t *dc_ic_image_fit(json_t *image, const json_t *profile)
 
 const char *dc_ic_snapshot_class(const json_t *profile)
 {
-    const char *own = dc_json_annotation(profile, DC_DV_NOTE_IMAGE_SNAPSHOT_CLASS);
+    const char *own = dc_json_annotation(profile, DC_CDI_NOTE_IMAGE_SNAPSHOT_CLASS);
 
     return own && own[0] ? own : dc_json_text_or_empty(profile, "status.snapshotClass");
 }

@@ -63,6 +63,44 @@ static const char *find_snapshot_class(struct dc_view *v, const json_t *class,
     return dc_name(best);
 }
 
+/* Keeps the current one for as long as it exists. Returns NULL if none creates images. */
+static const char *choose_image_snapshot_class(struct dc_view *v, const json_t *class,
+                                               const char *current)
+{
+    const json_t *all = dc_view_all(v, DC_KUBE_SNAPSHOTCLASS), *one;
+    size_t i;
+
+    if (dc_view_get(v, DC_KUBE_SNAPSHOTCLASS, NULL, current))
+        return current;
+    json_array_foreach (all, i, one)
+        if (dc_json_text_is(one, "driver", dc_json_text_or_empty(class, "provisioner")) &&
+            dc_json_text_is(one, "parameters.snapshot-type", "images"))
+            return dc_name(one);
+    return NULL;
+}
+
+/* Returns false if the profile needs no change. */
+static bool annotate_for_disk_images(struct dc_view *v, const json_t *class,
+                                     const json_t *profile, struct dc_outcome *out)
+{
+    const char *current = dc_json_annotation(profile, DC_CDI_NOTE_IMAGE_SNAPSHOT_CLASS);
+    const char *once = dc_json_annotation(profile, DC_CDI_NOTE_IMAGE_ONCE);
+    const struct dc_profile_defaults *driver;
+
+    (void)dc_find_profile_defaults(class, &driver);
+    if (!driver || !driver->disk_images)
+        return false;
+    const char *chosen = choose_image_snapshot_class(v, class, current);
+    if (once && chosen == current)
+        return false;
+    dc_merge(out, DC_KUBE_STORAGEPROFILE, profile,
+             json_pack("{s{ss s{ss ss?}}}", "metadata", "resourceVersion",
+                       dc_json_str(profile, "metadata.resourceVersion"), "annotations",
+                       DC_CDI_NOTE_IMAGE_ONCE, once ? once : "true",
+                       DC_CDI_NOTE_IMAGE_SNAPSHOT_CLASS, chosen));
+    return true;
+}
+
 /* Its profile goes with the class. */
 static void reconcile_class(struct dc_view *v, const json_t *class, void *state,
                             struct dc_outcome *out)
@@ -80,7 +118,7 @@ static void reconcile_class(struct dc_view *v, const json_t *class, void *state,
     else if (!dc_is_owned_by(profile, class))
         dc_merge(out, DC_KUBE_STORAGEPROFILE, profile,
                  json_pack("{so}", "metadata", make_profile_metadata(class, profile)));
-    else
+    else if (!annotate_for_disk_images(v, class, profile, out))
         write_status(
             v, out, DC_KUBE_STORAGEPROFILE, profile,
             dc_profile_status_make(class, profile,

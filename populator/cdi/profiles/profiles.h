@@ -21,6 +21,10 @@ extern const struct dc_controller dc_profiles_controller; /* without settings */
 
 #define DC_CDI_NOTE_LEAST "cdi.kubevirt.io/minimumSupportedPvcSize" /* on a StorageProfile */
 
+/* On a StorageProfile, for the images of DataImportCrons: their VolumeSnapshotClass; "true": they are ReadWriteOnce. */
+#define DC_CDI_NOTE_IMAGE_SNAPSHOT_CLASS "cdi.kubevirt.io/snapshotClassForDataImportCron"
+#define DC_CDI_NOTE_IMAGE_ONCE           "cdi.kubevirt.io/useReadWriteOnceForDataImportCron"
+
 /* class and profile may be NULL everywhere. */
 
 /* [{"accessModes": [...], "volumeMode": "..."}], the preferred one first. NULL: out of memory. */

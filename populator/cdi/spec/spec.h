@@ -18,10 +18,6 @@
 #define DC_DV_NOTE_SOURCE_MODE DC_DV_PREFIX "storage.import.sourceVolumeMode"
 #define DC_DV_NOTE_SOURCE_SIZE DC_PREFIX "source-size"
 
-/* On a StorageProfile, for the images of DataImportCrons: their VolumeSnapshotClass; "true": they are ReadWriteOnce. */
-#define DC_DV_NOTE_IMAGE_SNAPSHOT_CLASS DC_DV_PREFIX "snapshotClassForDataImportCron"
-#define DC_DV_NOTE_IMAGE_ONCE           DC_DV_PREFIX "useReadWriteOnceForDataImportCron"
-
 /* The member of spec.source that is imported: "http". "": none. Static. */
 const char *dc_dv_import_member(const json_t *dv);
 /* The spec of the Import that reads it. NULL: out of memory. */

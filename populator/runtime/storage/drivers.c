@@ -98,7 +98,7 @@ static const struct dc_storage_traits drivers[] = {
      .sources.cross_zones = "Compute Engine: About archive and standard disk snapshots",
      .sources.outlive_volume = "Compute Engine: About archive and standard disk snapshots",
      .has_hyperdisks = true,
-     .profile = {.modes = "ObOf", .clone = "snapshot", .snapshots = true}},
+     .profile = {.modes = "ObOf", .clone = "snapshot", .snapshots = true, .disk_images = true}},
     /* Devices are found by the publish context's LUN. */
     {"disk.csi.azure.com", .source = "azuredisk-csi-driver: pkg/azuredisk", DIRECT, AZURE_DISK,
      CLOUD_SNAPSHOTS, .max_snapshots = 500,

@@ -38,6 +38,8 @@ struct dc_profile_defaults {
     const char *clone; /* The cloneStrategy, or NULL. */
     bool snapshots;    /* Golden images are better kept as snapshots. */
     const char *least; /* The size of the smallest volume, or NULL. */
+    /* Golden images become Compute Engine images, and are ReadWriteOnce until then. */
+    bool disk_images;
 };
 
 struct dc_storage_traits {
