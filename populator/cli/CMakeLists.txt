@@ -38,7 +38,7 @@ decant_room(cli
         backups/classes.c backups/create.c backups/files.c backups/list.c backups/options.c backups/prune.c backups/recover.c
         backups/recovery.c backups/salvage.c backups/store.c backups/verify.c backups/volume.c
         proof/checks.c proof/host_directory.c proof/leftovers.c proof/objects.c proof/programs.c proof/proof.c proof/report.c
-        proof/start_over.c
+        proof/start_over.c storage_traits.c
     LINK decant_base decant_net decant_catalogue decant_copy decant_recovery decant_kube decant_plan decant_runtime)
 decant_program(decant cli SOURCES main.c FOLDER ${CMAKE_INSTALL_BINDIR})
 target_link_libraries(decant PRIVATE confined_child)

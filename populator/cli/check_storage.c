@@ -10,6 +10,7 @@
 
 #include "base/num.h"
 #include "cli/claims.h"
+#include "cli/storage_traits.h"
 #include "cli/text.h"
 #include "runtime/storage/drivers.h"
 #include "runtime/storage/private_storage.h"
@@ -166,6 +167,7 @@ static bool check_class(const struct cli_observation *s, const json_t *class,
     if (dc_class_behind(class)) /* the class behind it has the finding */
         return false;
     check_settings(class, f);
+    cli_check_trait_annotations(class, f);
     if (dc_class_names_claim(class, shared, sizeof shared)) {
         cli_add_finding(
             f, CLI_NOTE, "drivers", "name Secrets by the claim's namespace or annotations",

@@ -392,7 +392,7 @@ static int check_clone(struct proof *p, struct dc_err *err)
                : -1;
 }
 
-/* The sidecars report their own conflicts as errors too; these two answers are the driver's. */
+/* The sidecars report their own conflicts as errors too; these answers are the driver's. */
 static int look_at_snapshot(struct proof *p, const char *role, struct dc_err *err)
 {
     dc_autojson json_t *snapshot = NULL;
@@ -405,8 +405,9 @@ static int look_at_snapshot(struct proof *p, const char *role, struct dc_err *er
     /* Not our text: the sidecar's, with the status of gRPC in it. */
     const char *status = strstr(error, "code = ");
 
-    if (status &&
-        (strstr(status, "ResourceExhausted desc") || strstr(status, "Unimplemented desc")))
+    p->is_at_snapshot_limit = dc_is_snapshot_limit_error(error);
+    if (status && (p->is_at_snapshot_limit || strstr(status, "ResourceExhausted desc") ||
+                   strstr(status, "Unimplemented desc")))
         return dc_fail(err, DC_UNSUPPORTED, 0, "the driver refuses a snapshot: %s", status);
     return dc_json_bool(snapshot, "status.readyToUse");
 }
@@ -469,8 +470,22 @@ static int check_exact_restore(struct proof *p, struct dc_err *err)
     return dc_wrap(err, "Decant reads a read-only view instead");
 }
 
+static void advise_on_snapshot_limit(struct proof *p, unsigned limit)
+{
+    char value[16];
+
+    (void)snprintf(value, sizeof value, "%u", limit);
+    proof_advise(p, DC_NOTE_CLONE_STRATEGY, "csi-clone", "clones then use up no snapshots");
+    proof_advise(p, DC_NOTE_MAX_SNAPSHOTS, value,
+                 p->is_at_snapshot_limit
+                     ? "schedules then make room before they take a snapshot"
+                     : "schedules then make room, but first rule out a full pool or quota");
+}
+
 static int check_snapshot_count(struct proof *p, struct dc_err *err)
 {
+    const unsigned assumed = dc_class_traits(p->class).max_snapshots;
+
     for (unsigned taken = 0; taken < SNAPSHOTS; taken++) {
         char role[32];
 
@@ -478,10 +493,13 @@ static int check_snapshot_count(struct proof *p, struct dc_err *err)
         if (take_snapshot(p, role, "empty", err) == 0)
             continue;
         if (taken > 0 && err->kind == DC_UNSUPPORTED)
-            proof_advise(p, DC_NOTE_CLONE_STRATEGY, "csi-clone",
-                         "clones then use up no snapshots");
+            advise_on_snapshot_limit(p, taken);
         return taken > 0 ? dc_wrap(err, "a volume has room for %u", taken) : -1;
     }
+    if (assumed > 0 && assumed < SNAPSHOTS)
+        proof_advise(
+            p, DC_NOTE_MAX_SNAPSHOTS, "0",
+            "the assumed limit is too low; use the real one instead of 0 if you know it");
     return pass_with(p, "a volume takes at least %d snapshots", SNAPSHOTS);
 }
 

@@ -36,6 +36,8 @@ struct proof {
     /* What checks have found, for later ones. */
     bool is_private, lacks_block, has_disk;
     bool direct_fails;
+    /* The driver has refused the latest snapshot because its volume has too many. */
+    bool is_at_snapshot_limit;
     /* All volumes of the namespace share a directory, so only one of them can be populated. */
     bool directory_per_namespace;
     /* The role of a populated Filesystem PVC with a disk.img. NULL: there is none yet. */

@@ -5,6 +5,7 @@
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "cli/proof/proof.h"
+#include "cli/storage_traits.h"
 #include "cli/text.h"
 #include "kube/object.h"
 
@@ -63,17 +64,31 @@ static void add_json(struct proof *p, struct dc_buf *page)
         (void)json_array_append_new(parameters, json_string(key));
     if (p->node[0])
         (void)proof_get(p, DC_KUBE_NODE, NULL, p->node, &node, &ignored);
-    dc_autojson json_t *report =
-        json_pack("{ss ss so s{ss ss* ss* ss*} sO sO sO}", "storageClass", dc_name(p->class),
-                  "provisioner", dc_json_str(p->class, "provisioner"), "parameters", parameters,
-                  "versions", "decant", DECANT_VERSION, "kubelet",
-                  dc_json_str(node, "status.nodeInfo.kubeletVersion"), "kernel",
-                  dc_json_str(node, "status.nodeInfo.kernelVersion"), "runtime",
-                  dc_json_str(node, "status.nodeInfo.containerRuntimeVersion"), "checks",
-                  p->lines, "settings", p->advice, "retained", p->kept);
+    dc_autojson json_t *report = json_pack(
+        "{ss ss so s{ss ss* ss* ss*} sO sO sO so}", "storageClass", dc_name(p->class),
+        "provisioner", dc_json_str(p->class, "provisioner"), "parameters", parameters,
+        "versions", "decant", DECANT_VERSION, "kubelet",
+        dc_json_str(node, "status.nodeInfo.kubeletVersion"), "kernel",
+        dc_json_str(node, "status.nodeInfo.kernelVersion"), "runtime",
+        dc_json_str(node, "status.nodeInfo.containerRuntimeVersion"), "checks", p->lines,
+        "settings", p->advice, "retained", p->kept, "traits", cli_describe_traits(p->class));
     dc_autofree char *text = report ? dc_json_text(report) : NULL;
 
     page->failed = !text || !dc_buf_addf(page, "%s\n", text);
+}
+
+static void add_traits(const struct proof *p, struct dc_buf *page)
+{
+    dc_autojson json_t *traits = cli_describe_traits(p->class);
+    const json_t *item;
+    size_t i;
+
+    (void)dc_buf_addf(page, "\n%-25s %-12s %s\n", "TRAIT", "VALUE", "SOURCE");
+    json_array_foreach (traits, i, item)
+        (void)dc_buf_addf(page, "%-25s %-12s %s\n", dc_json_text_or_empty(item, "trait"),
+                          dc_json_text_or_empty(item, "value"),
+                          dc_json_text_or_empty(item, "source"));
+    page->failed |= !traits;
 }
 
 static void add_advice(const struct proof *p, struct dc_buf *page)
@@ -97,9 +112,11 @@ int proof_print(struct proof *p, struct dc_err *err)
 {
     dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
 
-    if (p->settings->output == CLI_OUTPUT_JSON)
+    if (p->settings->output == CLI_OUTPUT_JSON) {
         add_json(p, &page);
-    else
+    } else {
+        add_traits(p, &page);
         add_advice(p, &page);
+    }
     return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "report") : cli_print(page.data, err);
 }

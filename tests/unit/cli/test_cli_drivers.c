@@ -13,7 +13,9 @@
 #include "base/time/clock.h"
 #include "cli/check.h"
 #include "cli/locate.h"
+#include "cli/storage_traits.h"
 #include "kube/yaml_tree.h"
+#include "runtime/storage/traits.h"
 
 static json_t *from(const char *text)
 {
@@ -353,9 +355,41 @@ static void installations_are_found(void **state)
     }
 }
 
+/* --- Storage traits --- */
+
+static void expect_trait(const json_t *class, const char *name, const char *value,
+                         const char *source)
+{
+    dc_autojson json_t *traits = cli_describe_traits(class);
+    const json_t *trait = dc_json_find(traits, "trait", name);
+
+    assert_string_equal(dc_json_text_or_empty(trait, "value"), value);
+    assert_non_null(strstr(dc_json_text_or_empty(trait, "source"), source));
+}
+
+static void traits_are_validated_and_attributed(void **state)
+{
+    dc_autojson json_t *class =
+        json_pack("{ss s{s{ss ss ss}}}", "provisioner", "csi.vsphere.vmware.com", "metadata",
+                  "annotations", DC_NOTE_MAX_SNAPSHOTS, "many", DC_NOTE_ACCESS_MODES, "ROX,RWO",
+                  DC_NOTE_SNAPSHOTS_CROSS_ZONES, "yes");
+    dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
+
+    (void)state;
+    cli_check_trait_annotations(class, f);
+    assert_int_equal(f->n, 2);
+    assert_true(found(f, CLI_NOTE, "is \"many\"; expected a number"));
+    assert_true(found(f, CLI_NOTE, "is \"yes\"; expected true or false"));
+    cli_findings_done(f);
+    expect_trait(class, "max-snapshots", "3", "DefaultGlobalMaxSnapshotsPerBlockVolume");
+    expect_trait(class, "block-access-modes", "RWO,ROX", DC_NOTE_ACCESS_MODES);
+    expect_trait(class, "snapshots-cross-zones", "false", "default");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(traits_are_validated_and_attributed),
         cmocka_unit_test(drivers_are_judged),
         cmocka_unit_test(known_drivers_are_direct),
         cmocka_unit_test(misspelt_settings_are_named),

@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/storage_traits.h - shows and validates the storage traits of a StorageClass. */
+#pragma once
+#include "cli/check.h"
+
+/* A new array of {"trait", "value", "source"}, or NULL if memory runs out. */
+json_t *cli_describe_traits(const json_t *class);
+
+/* Reports the annotations of runtime/storage/traits.h that the controller ignores as invalid. */
+void cli_check_trait_annotations(const json_t *class, struct cli_findings *f);
