@@ -130,6 +130,8 @@ static void check_settings(const json_t *class, struct cli_findings *f)
     for (size_t i = 0; i < DC_LEN(settings); i++) {
         const char *note = settings[i].note, *value = dc_json_annotation(class, note);
 
+        if (strcmp(note, DC_NOTE_PER_TENANT) == 0 && dc_is_declared(class, note, "tags"))
+            continue;
         if (value && !dc_is_declared(class, note, settings[i].one) &&
             !dc_is_declared(class, note, settings[i].other))
             cli_add_finding(f, CLI_NOTE, "drivers", "correct or remove the annotation",

@@ -138,7 +138,8 @@ bool dc_class_has_tenant_keys(const json_t *class)
 
 bool dc_class_is_per_tenant(const json_t *class)
 {
-    bool is = dc_class_has_tenant_keys(class);
+    bool is =
+        dc_class_has_tenant_keys(class) || dc_is_declared(class, DC_NOTE_PER_TENANT, "tags");
     const char *key;
     json_t *value;
 

@@ -65,6 +65,7 @@ static void test_tenants(void **state)
         {"", "'encryptionKMSID':'vault'", true, true, false},
         {"", "'subDir':'all','secret-namespace':'${pvc.namespace}'", true, true, true},
         {"'" DC_NOTE_PER_TENANT "':'True'", "", true, true, false},
+        {"'" DC_NOTE_PER_TENANT "':'tags'", "", true, false, false},
         {"'" DC_NOTE_PER_TENANT "':'false'", "'subDir':'${pvc.metadata.namespace}'", false,
          false, true},
     };
