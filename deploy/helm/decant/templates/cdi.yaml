@@ -13,7 +13,7 @@
 {{- end }}
 {{- $files := list "admission" "roles" }}
 {{- if .Values.gateway.enabled }}
-  {{- $files = concat $files (list "virtctl/service" "virtctl/roles" "virtctl/apiservice" "virtctl/webhook") }}
+  {{- $files = concat $files (list "virtctl/admission" "virtctl/service" "virtctl/roles" "virtctl/apiservice" "virtctl/webhook") }}
 {{- end }}
 {{- range $files }}
 {{- include "decant.objects" (dict "root" $ "file" (printf "cdi/%s.yaml" .)) }}
