@@ -55,8 +55,12 @@ spec:
     parameterNotFoundAction: Allow
   validationActions: [Deny]
 ---
-# Narrows the role decant-classes. Other claims are a matter of the roles for DataVolumes, exports and restores, which are
-# told by a permission that comes with them.
+# Limits which StorageClasses and PVCs the controller creates and deletes. A policy cannot see RoleBindings, so it
+# recognises each role by one of its permissions:
+#
+#     patch statefulsets       decant-restores
+#     create clones            decant-exports, decant-restores or decant-datavolumes
+#     patch dataimportcrons    decant-datavolumes
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -90,6 +94,8 @@ spec:
       expression: >-
         variables.it.metadata.name.matches(variables.creates ? "^(prime|source)-[0-9a-f-]{36}$" :
         "^(prime|source|export)-[0-9a-f-]{36}")
+    - name: isUserClaim
+      expression: '!variables.isClass && request.namespace != "decant-volumes" && !variables.isTemporary'
   validations:
     - expression: >-
         !variables.isClass || variables.it.provisioner == "populator.cdi.kubevirt.io/front" &&
@@ -97,10 +103,19 @@ spec:
       message: decant-controller creates and deletes front classes only
       reason: Forbidden
     - expression: >-
-        variables.isClass || request.namespace == "decant-volumes" || variables.isTemporary ||
-        authorizer.group(variables.creates ? "populator.cdi.kubevirt.io" : "cdi.kubevirt.io")
-        .resource(variables.creates ? "clones" : "datavolumes").namespace(request.namespace).check("create").allowed()
+        !variables.isUserClaim || !variables.creates ||
+        object.metadata.?ownerReferences.orValue([]).exists(o, o.kind in ["DataVolume", "VolumeExport", "Import"]) &&
+        authorizer.group("populator.cdi.kubevirt.io").resource("clones").namespace(request.namespace).check("create").allowed() ||
+        authorizer.group("apps").resource("statefulsets").namespace(request.namespace).check("patch").allowed()
       message: decant-controller needs the role decant-restores or decant-exports in this namespace
+      reason: Forbidden
+    # An outdated image of a DataImportCron can be a PVC without a DataVolume.
+    - expression: >-
+        !variables.isUserClaim || variables.creates ||
+        oldObject.metadata.?labels[?"cdi.kubevirt.io/dataImportCron"].orValue("") != "" &&
+        authorizer.group("cdi.kubevirt.io").resource("dataimportcrons").namespace(request.namespace).check("patch").allowed() ||
+        authorizer.group("apps").resource("statefulsets").namespace(request.namespace).check("patch").allowed()
+      message: decant-controller needs the role decant-restores in this namespace
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -209,8 +209,8 @@ static enum copy_exit end_command(struct protection *p, bool failed, const struc
 }
 
 /*
- * Other roles grant parts of this one. Deleting PVCs is tied to the permission to create
- * DataVolumes, by deploy/rbac/admission-classes.yaml.
+ * Other roles grant parts of this one. Deleting PVCs is tied to the permission to patch
+ * StatefulSets, by deploy/rbac/admission-classes.yaml.
  */
 static int require_restore_role(struct cli_session *s, const json_t *target, struct dc_err *err)
 {
@@ -224,7 +224,7 @@ static int require_restore_role(struct cli_session *s, const json_t *target, str
             return -1;
     if (cli_require_role(s, role, "create", DC_KUBE_CLONE, err) != 0)
         return -1;
-    return cli_require_role(s, role, "create", DC_KUBE_DATAVOLUME, err);
+    return cli_require_role(s, role, "patch", DC_KUBE_STATEFULSET, err);
 }
 
 /*
