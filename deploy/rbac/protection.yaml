@@ -27,10 +27,6 @@ rules:
   - apiGroups: [protection.decant.dev]
     resources: [volumeexports/status]
     verbs: [patch]
-  # An export of a VolumeSnapshot. The claim that is made for it needs decant-exports, below, as for a WorkloadSnapshot.
-  - apiGroups: [snapshot.storage.k8s.io]
-    resources: [volumesnapshots]
-    verbs: [get]
   # The workload that a snapshot names: its definition and its volumes.
   - apiGroups: [apps]
     resources: [statefulsets, deployments]
