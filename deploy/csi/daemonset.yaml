@@ -23,6 +23,14 @@ spec:
       serviceAccountName: decant-csi
       priorityClassName: decant
       nodeSelector: {kubernetes.io/os: linux}
+      # Virtual nodes do not run DaemonSets. A pod for one would stay Pending and block every rolling update.
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions:
+                  - {key: eks.amazonaws.com/compute-type, operator: NotIn, values: [fargate]}
+                  - {key: type, operator: NotIn, values: [virtual-kubelet]}
       tolerations:
         - operator: Exists
       containers:

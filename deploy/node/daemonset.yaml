@@ -30,6 +30,14 @@ spec:
       priorityClassName: decant
       hostNetwork: false
       nodeSelector: {kubernetes.io/os: linux}
+      # Virtual nodes do not run DaemonSets. A pod for one would stay Pending and block every rolling update.
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions:
+                  - {key: eks.amazonaws.com/compute-type, operator: NotIn, values: [fargate]}
+                  - {key: type, operator: NotIn, values: [virtual-kubelet]}
       # The agent must run wherever a CSI driver's node plugin runs.
       tolerations:
         - operator: Exists

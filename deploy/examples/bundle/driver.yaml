@@ -54,6 +54,14 @@ spec:
     spec:
       serviceAccountName: vendor-node
       nodeSelector: {kubernetes.io/os: linux}
+      # Virtual nodes do not run DaemonSets. A pod for one would stay Pending and block every rolling update.
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions:
+                  - {key: eks.amazonaws.com/compute-type, operator: NotIn, values: [fargate]}
+                  - {key: type, operator: NotIn, values: [virtual-kubelet]}
       containers:
         - name: plugin
           image: registry.decant.dev/decant-csi:0.4.0

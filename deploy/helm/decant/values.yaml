@@ -82,7 +82,7 @@ node:
   updateStrategy: {} # The DaemonSet's `updateStrategy`.
   nodeSelector: {} # Replaces the pods' nodeSelector.
   tolerations: [] # Replaces the pods' tolerations, which tolerate every taint.
-  affinity: {} # The pods' affinity.
+  affinity: {} # The pods' affinity. Virtual nodes, such as Fargate's, are always excluded.
   serviceAccount:
     labels: {} # More labels for the ServiceAccount.
     annotations: {} # Annotations of the ServiceAccount.
@@ -151,7 +151,7 @@ csi:
   updateStrategy: {} # The DaemonSet's `updateStrategy`.
   nodeSelector: {} # Replaces the pods' nodeSelector.
   tolerations: [] # Replaces the pods' tolerations, which tolerate every taint.
-  affinity: {} # The pods' affinity.
+  affinity: {} # The pods' affinity. Virtual nodes, such as Fargate's, are always excluded.
   serviceAccount:
     labels: {} # More labels for the ServiceAccount.
     annotations: {} # Annotations of the ServiceAccount.

@@ -79,6 +79,22 @@ decant.arguments: the program's options, in JSON.
 {{- end -}}
 
 {{/*
+decant.affinity: the affinity of the values, in JSON. Node selector terms are alternatives, so each of them gets
+the requirements of the manifest. (dict "given" AFFINITY "pod" POD-SPEC)
+*/}}
+{{- define "decant.affinity" -}}
+{{- $required := "requiredDuringSchedulingIgnoredDuringExecution" -}}
+{{- $affinity := deepCopy .given -}}
+{{- range $own := dig "affinity" "nodeAffinity" $required "nodeSelectorTerms" list .pod -}}
+  {{- $nodes := $affinity.nodeAffinity | default dict -}}
+  {{- $terms := (get $nodes $required | default dict).nodeSelectorTerms | default (list dict) -}}
+  {{- range $terms }}{{ $_ := set . "matchExpressions" (concat (.matchExpressions | default list) $own.matchExpressions) }}{{ end -}}
+  {{- $_ := set $affinity "nodeAffinity" (set $nodes $required (dict "nodeSelectorTerms" $terms)) -}}
+{{- end -}}
+{{- toJson $affinity -}}
+{{- end -}}
+
+{{/*
 decant.workload: a Deployment, a DaemonSet or a PodTemplate with what the values say of it.
 (dict "root" . "file" "node/daemonset.yaml" "values" .Values.node "proxies" true)
 */}}
@@ -102,7 +118,8 @@ decant.workload: a Deployment, a DaemonSet or a PodTemplate with what the values
 {{- with $values.updateStrategy }}{{ $_ := set $object.spec (eq $object.kind "DaemonSet" | ternary "updateStrategy" "strategy") . }}{{ end -}}
 {{- with $pod.priorityClassName }}{{ $_ := set $pod "priorityClassName" (include "decant.renamed" (dict "root" $root "name" .)) }}{{ end -}}
 {{- with $values.nodeSelector }}{{ $_ := set $pod "nodeSelector" (include "decant.texts" . | fromJson) }}{{ end -}}
-{{- range $key := list "tolerations" "affinity" "priorityClassName" -}}
+{{- with $values.affinity }}{{ $_ := set $pod "affinity" (include "decant.affinity" (dict "given" . "pod" $pod) | fromJson) }}{{ end -}}
+{{- range $key := list "tolerations" "priorityClassName" -}}
   {{- with get $values $key }}{{ $_ := set $pod $key . }}{{ end -}}
 {{- end -}}
 {{- /* OpenShift assigns them. */ -}}
