@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(runtime CONVERSION
-    SOURCES condition.c crd_owner.c ignored.c names.c prune_marks.c sidecars.c source_version.c
+    SOURCES condition.c crd_owner.c features.c ignored.c names.c prune_marks.c sidecars.c source_version.c
         certs/ca.c certs/cert_rotation.c certs/cert_secrets.c certs/certs.c
         containers/due_queue.c containers/key_list.c containers/map.c
         frame/cached_pod.c frame/caches.c frame/health.c frame/kinds.c frame/outcome.c

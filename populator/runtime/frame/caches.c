@@ -37,8 +37,8 @@ struct cached_kind {
     struct dc_caches *all;
     enum dc_kube_kind kind;
     struct dc_kube_watch *watch;
-    struct dc_kube_cache *unwatched; /* instead, without a runtime */
-    bool lacking;                    /* the same */
+    struct dc_kube_cache *unwatched; /* instead, without a runtime or if the kind is lacking */
+    bool lacking;
     struct index *indexes;
     json_t *sorted;
 };
@@ -525,7 +525,7 @@ int dc_caches_need(struct dc_caches *c, enum dc_kube_kind kind, struct dc_err *e
 {
     struct cached_kind *k = &c->kinds[kind];
 
-    if (!c->runtime)
+    if (!c->runtime || k->lacking)
         return k->unwatched ? 0 : make_unwatched(k, err);
     if (k->watch) {
         dc_kube_watch_ask_again(k->watch, true);
@@ -565,7 +565,7 @@ const struct dc_kube_cache *dc_caches_of(struct dc_caches *c, enum dc_kube_kind 
 
     if (k->watch)
         return dc_kube_watch_cache(k->watch);
-    assert(!c->runtime); /* the kind is not in the controller's table */
+    assert(!c->runtime || k->lacking); /* the kind is not in the controller's table */
     return require_memory(dc_caches_need(c, kind, &err) == 0 ? k->unwatched : NULL);
 }
 

@@ -126,5 +126,5 @@ void dc_caches_measure(const struct dc_caches *caches, struct dc_runtime_metrics
 /* Where nothing is watched: as a watch would. object is changed and kept. */
 int dc_caches_put(struct dc_caches *caches, enum dc_kube_kind kind, json_t *object,
                   bool deleted, struct dc_err *err);
-/* ... and the cluster lacks this kind. */
+/* Treat the kind as not installed, and never watch it. With a runtime, call this before dc_caches_need(). */
 void dc_caches_lack(struct dc_caches *caches, enum dc_kube_kind kind);

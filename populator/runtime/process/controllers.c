@@ -232,6 +232,14 @@ static bool is_disabled(const struct dc_opt_list *disabled, const char *name)
     return false;
 }
 
+static bool serves_disabled_kind(const struct dc_runtime *rt, const struct dc_controller *c)
+{
+    for (size_t i = 0; i < c->n_kinds; i++)
+        if (!dc_caches_have_kind(rt->caches, c->kinds[i]))
+            return true;
+    return false;
+}
+
 static int start_slot(struct slot *s, struct dc_err *err)
 {
     if (s->runtime->config->release || s->controller->n_kinds == 0)
@@ -261,6 +269,7 @@ int dc_controllers_start(struct dc_runtime *rt, const struct dc_controller_entry
     }
     for (const struct dc_controller_entry *e = entries; e->controller; e++) {
         if (is_disabled(disabled, e->controller->name) ||
+            serves_disabled_kind(rt, e->controller) ||
             (rt->config->release && !e->controller->releases))
             continue;
         struct slot *s = &all->slots[all->n++];

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* runtime/process/program.c - settings, signals, one loop. */
 #include "runtime/process/program.h"
+#include "runtime/features.h"
+#include "runtime/frame/caches.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -60,6 +62,10 @@ static int run_controllers(const struct dc_settings *s, struct dc_runtime *rt,
 {
     struct dc_controllers *controllers = NULL;
     struct dc_runtime_http *http = NULL;
+
+    for (enum dc_kube_kind kind = 0; kind < DC_KUBE_KINDS; kind++)
+        if (dc_is_feature_disabled(s, dc_get_feature(kind)))
+            dc_caches_lack(rt->caches, kind);
     int rc = dc_controllers_start(rt, entries, &s->disabled, &controllers, err);
 
     if (rc == 0 && s->http)

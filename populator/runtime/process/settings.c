@@ -8,12 +8,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text/text_list.h"
 #include "decant/log.h"
+#include "runtime/features.h"
 #include "runtime/names.h"
 #include "runtime/storage/new_claim.h"
 
 /* Room for our own and those of four controllers. */
-enum { OPTIONS = 20 + 4 * DC_CONTROLLER_OPTIONS };
+enum { OPTIONS = 21 + 4 * DC_CONTROLLER_OPTIONS };
 
 static struct dc_opt *add_place(struct dc_opt *o, struct dc_settings *s)
 {
@@ -151,6 +153,15 @@ static struct dc_opt *add_work(struct dc_opt *o, struct dc_settings *s,
                            .value = &s->disabled,
                            .arg = "NAME",
                            .help = s->disable_help};
+    *o++ = (struct dc_opt){
+        .name = "disable-feature",
+        .kind = DC_OPT_LIST,
+        .value = &s->disabled_features,
+        .arg = "NAME",
+        .help =
+            "Feature whose roles are not installed: protection (snapshots, restores, exports "
+            "and backups) or cdi (all of CDI's kinds). Its controllers are off, and its "
+            "objects are not read. May be repeated. Default: none."};
     *o++ = (struct dc_opt){.name = "release-claims",
                            .kind = DC_OPT_FLAG,
                            .value = &s->config.release,
@@ -204,6 +215,28 @@ static int check_disabled(const struct dc_opt_list *disabled,
     return 0;
 }
 
+bool dc_is_feature_disabled(const struct dc_settings *s, const char *feature)
+{
+    return dc_texts_have(s->disabled_features.item, s->disabled_features.n, feature);
+}
+
+static int check_features(const struct dc_settings *s, struct dc_err *err)
+{
+    for (size_t i = 0; i < s->disabled_features.n; i++) {
+        const char *name = s->disabled_features.item[i];
+
+        if (strcmp(name, DC_FEATURE_PROTECTION) != 0 && strcmp(name, DC_FEATURE_CDI) != 0)
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "--disable-feature %s: expected protection or cdi", name);
+    }
+    if (dc_is_feature_disabled(s, DC_FEATURE_CDI) &&
+        !dc_is_feature_disabled(s, DC_FEATURE_PROTECTION))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--disable-feature cdi requires --disable-feature protection, because "
+                       "restores read DataVolumes");
+    return 0;
+}
+
 static int check_options(struct dc_settings *s, const struct dc_controller_entry *entries,
                          struct dc_err *err)
 {
@@ -217,7 +250,7 @@ static int check_options(struct dc_settings *s, const struct dc_controller_entry
             0 ||
         check_copied("--copy-label", &s->config.copy_labels, err) != 0 ||
         check_copied("--copy-annotation", &s->config.copy_annotations, err) != 0 ||
-        check_disabled(&s->disabled, entries, err) != 0)
+        check_disabled(&s->disabled, entries, err) != 0 || check_features(s, err) != 0)
         return -1;
     for (const struct dc_controller_entry *e = entries; e->controller; e++)
         if (e->controller->check_options && e->controller->check_options(e->settings, err) != 0)

@@ -12,6 +12,7 @@ struct dc_settings {
     const char *kubeconfig, *log_level, *http, *certificate_life, *authority_life;
     struct dc_runtime_config config; /* without the server */
     struct dc_opt_list disabled;     /* names of controllers */
+    struct dc_opt_list disabled_features;
     char host[128], disable_help[512];
 };
 
@@ -19,3 +20,5 @@ struct dc_settings {
 enum dc_opts_answer dc_settings_read(struct dc_settings *s, const char *summary,
                                      const struct dc_controller_entry *entries, int argc,
                                      char **argv);
+
+bool dc_is_feature_disabled(const struct dc_settings *s, const char *feature);

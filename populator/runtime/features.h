@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/features.h - the parts of Decant that an installation can leave out, with their roles. */
+#pragma once
+#include "kube/resource.h"
+
+#define DC_FEATURE_PROTECTION "protection"
+#define DC_FEATURE_CDI        "cdi"
+
+/* The label by which the manifests assign CRDs, roles and policies to a feature. */
+#define DC_LABEL_FEATURE DC_KUBE_GROUP "/feature"
+
+/* Returns the feature whose roles give access to this kind, or "" if the populator needs it. */
+const char *dc_get_feature(enum dc_kube_kind kind);
