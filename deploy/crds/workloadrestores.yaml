@@ -4,7 +4,7 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: workloadrestores.protection.decant.dev
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   group: protection.decant.dev
   names:

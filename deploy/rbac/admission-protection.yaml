@@ -5,7 +5,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: decant-snapshot-lock
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   failurePolicy: Ignore
   paramKind: {apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadSnapshot}
@@ -36,7 +36,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: decant-snapshot-lock
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   policyName: decant-snapshot-lock
   # All WorkloadSnapshots in the namespace of the workload.
@@ -51,7 +51,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: decant-snapshots
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -87,7 +87,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: decant-snapshots
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   policyName: decant-snapshots
   validationActions: [Deny]
@@ -97,7 +97,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: decant-restores
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -133,7 +133,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: decant-restores
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   policyName: decant-restores
   validationActions: [Deny]
@@ -144,7 +144,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: decant-restores-grant
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -170,7 +170,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: decant-restores-grant
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   policyName: decant-restores-grant
   validationActions: [Deny]
@@ -181,7 +181,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: decant-restore-keeps-claims
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   failurePolicy: Ignore
   paramKind: {apiVersion: protection.decant.dev/v1alpha1, kind: WorkloadRestore}
@@ -210,7 +210,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: decant-restore-keeps-claims
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   policyName: decant-restore-keeps-claims
   # All WorkloadRestores in the namespace of the StatefulSet.
@@ -225,7 +225,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: decant-exports
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -258,7 +258,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: decant-exports
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   policyName: decant-exports
   validationActions: [Deny]
@@ -270,7 +270,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: decant-export-additions
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -331,7 +331,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: decant-export-additions
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 spec:
   policyName: decant-export-additions
   validationActions: [Deny]

@@ -102,12 +102,6 @@ rules:
       - imports.populator.cdi.kubevirt.io
       - clones.populator.cdi.kubevirt.io
       - uploads.populator.cdi.kubevirt.io
-      - datavolumes.cdi.kubevirt.io
-      - datasources.cdi.kubevirt.io
-      - dataimportcrons.cdi.kubevirt.io
-      - storageprofiles.cdi.kubevirt.io
-      - cdiconfigs.cdi.kubevirt.io
-      - cdis.cdi.kubevirt.io
     verbs: [get]
   # When a kind is installed, so that nobody has to keep asking. Only names and labels are kept.
   - apiGroups: [apiextensions.k8s.io]
@@ -124,19 +118,6 @@ rules:
   - apiGroups: [populator.cdi.kubevirt.io]
     resources: [populations/status]
     verbs: [patch]
-  # Clones of DataVolumes from other namespaces: what each clones, and whether the API server has asked for the permission
-  # to it (deploy/cdi/admission.yaml). The claims of DataVolumes need no ReferenceGrant then.
-  - apiGroups: [cdi.kubevirt.io]
-    resources: [datavolumes]
-    verbs: [list, watch]
-  - apiGroups: [admissionregistration.k8s.io]
-    resources: [validatingadmissionpolicies, validatingadmissionpolicybindings]
-    resourceNames: [decant-datavolumes]
-    verbs: [list, watch]
-  # Registries that an administrator lets be read without TLS, and the VolumeSnapshotClass for clones of each storage class.
-  - apiGroups: [cdi.kubevirt.io]
-    resources: [cdiconfigs, storageprofiles]
-    verbs: [list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -233,6 +214,52 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
   name: decant-controller
+subjects:
+  - kind: ServiceAccount
+    name: decant-controller
+    namespace: decant-system
+---
+# Read access to CDI's kinds, whether Decant or CDI serves them.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: decant-controller-cdi
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: cdi}
+rules:
+  # Whether CDI's kinds are installed, and by whom.
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    resourceNames:
+      - datavolumes.cdi.kubevirt.io
+      - datasources.cdi.kubevirt.io
+      - dataimportcrons.cdi.kubevirt.io
+      - storageprofiles.cdi.kubevirt.io
+      - cdiconfigs.cdi.kubevirt.io
+      - cdis.cdi.kubevirt.io
+    verbs: [get]
+  # Clones of DataVolumes from other namespaces: what each clones, and whether the API server has asked for the permission
+  # to it (deploy/cdi/admission.yaml). The claims of DataVolumes need no ReferenceGrant then.
+  - apiGroups: [cdi.kubevirt.io]
+    resources: [datavolumes]
+    verbs: [list, watch]
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [validatingadmissionpolicies, validatingadmissionpolicybindings]
+    resourceNames: [decant-datavolumes]
+    verbs: [list, watch]
+  # Registries that an administrator lets be read without TLS, and the VolumeSnapshotClass for clones of each storage class.
+  - apiGroups: [cdi.kubevirt.io]
+    resources: [cdiconfigs, storageprofiles]
+    verbs: [list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: decant-controller-cdi
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: cdi}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: decant-controller-cdi
 subjects:
   - kind: ServiceAccount
     name: decant-controller

@@ -25,15 +25,6 @@ rules:
   - apiGroups: [populator.cdi.kubevirt.io]
     resources: [uploads]
     verbs: [get]
-  # Which node serves the volume of this VolumeExport?
-  - apiGroups: [protection.decant.dev]
-    resources: [volumeexports]
-    verbs: [get]
-  # Which versions of TLS and which ciphers are allowed? It asks on clusters without this kind, too.
-  - apiGroups: [cdi.kubevirt.io]
-    resources: [cdiconfigs]
-    resourceNames: [config]
-    verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -44,6 +35,57 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
   name: decant-gateway
+subjects:
+  - kind: ServiceAccount
+    name: decant-gateway
+    namespace: decant-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: decant-gateway-exports
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+rules:
+  # Which node serves the volume of this VolumeExport?
+  - apiGroups: [protection.decant.dev]
+    resources: [volumeexports]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: decant-gateway-exports
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: decant-gateway-exports
+subjects:
+  - kind: ServiceAccount
+    name: decant-gateway
+    namespace: decant-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: decant-gateway-cdi
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: cdi}
+rules:
+  # Which versions of TLS and which ciphers are allowed? It asks on clusters without this kind, too.
+  - apiGroups: [cdi.kubevirt.io]
+    resources: [cdiconfigs]
+    resourceNames: [config]
+    verbs: [get, list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: decant-gateway-cdi
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: cdi}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: decant-gateway-cdi
 subjects:
   - kind: ServiceAccount
     name: decant-gateway

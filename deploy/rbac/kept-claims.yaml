@@ -5,7 +5,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: decant-kept-claims
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: cdi}
 rules:
   - apiGroups: [cdi.kubevirt.io]
     resources: [datavolumes]
@@ -15,7 +15,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: decant-kept-claims
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: cdi}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole

@@ -5,7 +5,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: decant-protection
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 rules:
   # Whether the kinds are installed, and by whom.
   - apiGroups: [apiextensions.k8s.io]
@@ -100,7 +100,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: decant-protection
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -116,7 +116,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: decant-hooks
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 rules:
   # get: for a WebSocket, the API server checks both.
   - apiGroups: [""]
@@ -130,7 +130,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: decant-exports
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
@@ -156,7 +156,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: decant-restores
-  labels: {app.kubernetes.io/part-of: decant}
+  labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: protection}
 rules:
   # Each volume is copied into a new claim with a Clone. When all are complete, new claims take the place of the old ones.
   - apiGroups: [""]
@@ -191,6 +191,7 @@ metadata:
   name: decant-protection-view
   labels:
     app.kubernetes.io/part-of: decant
+    populator.cdi.kubevirt.io/feature: protection
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [protection.decant.dev]
@@ -203,6 +204,7 @@ metadata:
   name: decant-protection-edit
   labels:
     app.kubernetes.io/part-of: decant
+    populator.cdi.kubevirt.io/feature: protection
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
   - apiGroups: [protection.decant.dev]
@@ -219,6 +221,7 @@ metadata:
   name: decant-protection-grant
   labels:
     app.kubernetes.io/part-of: decant
+    populator.cdi.kubevirt.io/feature: protection
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [rbac.authorization.k8s.io]

@@ -11,6 +11,10 @@ dependencies:
   - name: crds
     version: 0.4.0
     condition: crds.enabled
+  # Helm uses the first of these values that is set. That is why values.yaml does not set protection.enabled.
+  - name: protection
+    version: 0.4.0
+    condition: protection.enabled,crds.enabled
   - name: cdi
     version: 0.4.0
     condition: cdi.enabled

@@ -39,6 +39,10 @@ cache:
 crds:
   enabled: true # Install the CRDs. Helm neither upgrades nor deletes them.
 
+# Snapshots, restores, exports and backups. Set `protection.enabled=false` to leave out their CRDs, controllers and
+# roles; see deploy/docs/reference/installation-options.md.
+protection: {}
+
 cdi:
   enabled: false # Serve CDI's kinds, such as DataVolume. Only for clusters without CDI; see deploy/docs/tasks/datavolumes.md.
 
@@ -104,7 +108,7 @@ worker:
 
 # The gateway for uploads; see deploy/docs/tasks/upload.md.
 gateway:
-  enabled: true # Install the gateway.
+  enabled: true # Install the gateway and its roles.
   url: "" # URL that clients use, as `https://upload.example.org`. Default: the Ingress' first host, otherwise the Service inside the cluster.
   replicas: 2 # Every replica serves every request.
   extraArgs: [] # More options of decant-gateway.

@@ -49,7 +49,7 @@ decant.objects: the objects of a file, with their names and what the values say 
 {{- range $text := splitList "\n---\n" (include "decant.file" .) -}}
 {{- $object := fromYaml $text -}}
 {{- if $object.Error }}{{ fail (printf "manifests/%s: %s" $file $object.Error) }}{{ end -}}
-{{- if and $object (not (has $object.kind $skip)) -}}
+{{- if and $object (not (has $object.kind $skip)) (not (include "decant.isDisabled" (dict "root" $root "object" $object))) -}}
 {{- $_ := include "decant.adapt" (dict "root" $root "object" $object) }}
 ---
 {{ include "decant.yaml" $object }}

@@ -48,19 +48,23 @@ decant.environment: what the values add to a container's variables, in JSON.
 
 {{/*
 decant.arguments: the program's options, in JSON.
-(dict "root" . "args" LIST "values" .Values.controller "drivers" .Values.directDrivers)
+(dict "root" . "program" NAME "args" LIST "values" .Values.controller "drivers" .Values.directDrivers)
 */}}
 {{- define "decant.arguments" -}}
 {{- $root := .root -}}
 {{- $args := list -}}
 {{- $drivers := .drivers -}}
+{{- $disabled := include "decant.disabledFeatures" $root | splitList " " | compact -}}
 {{- range $arg := .args -}}
   {{- if hasPrefix "--direct-driver=" $arg -}}
     {{- range $drivers }}{{ $args = append $args (printf "--direct-driver=%s" .) }}{{ end -}}
     {{- $drivers = list -}}
   {{- else if hasPrefix "--upload-url=" $arg -}}
     {{- if $root.Values.gateway.enabled }}{{ $args = append $args (include "decant.uploadUrl" $root | default $arg) }}{{ end -}}
-  {{- else }}{{ $args = append $args $arg }}{{ end -}}
+  {{- else if not (and (hasPrefix "--api-listen=" $arg) (has "cdi" $disabled)) }}{{ $args = append $args $arg }}{{ end -}}
+{{- end -}}
+{{- if eq .program "decant-controller" -}}
+  {{- range $disabled }}{{ $args = append $args (printf "--disable-feature=%s" .) }}{{ end -}}
 {{- end -}}
 {{- with .cache -}}
   {{- with .limit }}{{ $args = append $args (printf "--cache-limit=%s" .) }}{{ end -}}
@@ -133,6 +137,6 @@ decant.workload: a Deployment, a DaemonSet or a PodTemplate with what the values
 {{- with include "decant.environment" (dict "root" $root "values" $values "has" $env "proxies" .proxies) | fromJsonArray -}}
   {{- $_ := set $program "env" (concat $env .) -}}
 {{- end -}}
-{{- $_ := set $program "args" (include "decant.arguments" (dict "root" $root "args" $program.args "values" $values "drivers" .drivers "cache" .cache) | fromJsonArray) -}}
+{{- $_ := set $program "args" (include "decant.arguments" (dict "root" $root "program" $program.name "args" $program.args "values" $values "drivers" .drivers "cache" .cache) | fromJsonArray) -}}
 {{- include "decant.yaml" $object -}}
 {{- end -}}

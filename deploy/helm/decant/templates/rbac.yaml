@@ -7,7 +7,7 @@
 {{- end }}
 {{- end }}
 {{- range $path, $_ := .Files.Glob "manifests/rbac/*.yaml" }}
-{{- if not (regexMatch "/(00-namespaces|admission[a-z-]*).yaml$" $path) }}
+{{- if not (regexMatch "/(00-namespaces|gateway|admission[a-z-]*).yaml$" $path) }}
 {{- include "decant.objects" (dict "root" $ "file" (trimPrefix "manifests/" $path)) }}
 {{- end }}
 {{- end }}

@@ -11,10 +11,13 @@ an installation where an earlier one has left that namespace Terminating.
 {{- $events := "pre-delete" }}
 {{- if $terminating }}{{ $events = "pre-delete,pre-install" }}{{ end }}
 {{- $rules := list (dict "apiGroups" (list "") "resources" (list "namespaces") "verbs" (list "get")) }}
+{{- if not (has "protection" (include "decant.disabledFeatures" . | splitList " ")) }}
 {{- $rules = append $rules (dict "apiGroups" (list "protection.decant.dev") "resources" (list "volumeexports") "verbs" (list "list" "watch")) }}
+{{- end }}
 {{- range $file := list "rbac/controller.yaml" "rbac/classes.yaml" "rbac/kept-claims.yaml" }}
 {{- range splitList "\n---\n" (include "decant.file" (dict "root" $ "file" $file)) }}
-{{- $rules = concat $rules (get (fromYaml .) "rules" | default list) }}
+{{- $role := fromYaml . }}
+{{- if not (include "decant.isDisabled" (dict "root" $ "object" $role)) }}{{ $rules = concat $rules ($role.rules | default list) }}{{ end }}
 {{- end }}
 {{- end }}
 {{- $hook := dict "helm.sh/hook" (printf "%s%s" $events ($moves | ternary ",pre-upgrade" "")) "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}

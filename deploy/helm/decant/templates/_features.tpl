@@ -1,0 +1,13 @@
+{{/*
+decant.disabledFeatures: the values of the controller's --disable-feature, separated by spaces. Restores read
+DataVolumes, so read access to CDI's kinds stays as long as protection does.
+*/}}
+{{- define "decant.disabledFeatures" -}}
+{{- if eq (toString .Values.protection.enabled) "false" }}protection{{ if not .Values.cdi.enabled }} cdi{{ end }}{{ end -}}
+{{- end -}}
+
+{{/* decant.isDisabled: "true" if the object belongs to a disabled feature. (dict "root" . "object" OBJECT) */}}
+{{- define "decant.isDisabled" -}}
+{{- $feature := dig "metadata" "labels" "populator.cdi.kubevirt.io/feature" "none" .object -}}
+{{- if has $feature (include "decant.disabledFeatures" .root | splitList " ") }}true{{ end -}}
+{{- end -}}
