@@ -78,7 +78,7 @@ bool sim_matches_pattern(const char *pattern, const char *text);
 
 /* A ValidatingAdmissionPolicy or its binding, which is in force without being in the store. */
 void sim_add_policy(const json_t *object);
-/* The policy that refuses it; NULL: none. */
+/* Returns {policy, message} if a policy refuses the request, or NULL. old is NULL for a new object. */
 const json_t *sim_admit(const struct sim_request *request, const json_t *object,
                         const json_t *old);
 

@@ -161,6 +161,7 @@ static bool is_in_force(const json_t *policy, const struct sim_request *r,
     return false;
 }
 
+/* The message of the validation that fails is added to the variables. */
 static bool is_refused(const json_t *policy, json_t *variables)
 {
     bool strict = !dc_json_text_is(policy, "spec.failurePolicy", "Ignore");
@@ -180,8 +181,10 @@ static bool is_refused(const json_t *policy, json_t *variables)
     json_array_foreach (dc_json_at(policy, "spec.validations"), i, item) {
         const json_t *value = sim_evaluate(dc_json_str(item, "expression"), variables);
 
-        if (value ? !json_is_true(value) : strict)
+        if (value ? !json_is_true(value) : strict) {
+            json_object_set(variables, "message", json_object_get(item, "message"));
             return true;
+        }
     }
     return false;
 }
@@ -216,7 +219,8 @@ const json_t *sim_admit(const struct sim_request *r, const json_t *object, const
             "authorizer", "user", r->user, "groups", "system:authenticated");
 
         if (is_refused_for_any_params(policy, r->ns, variables))
-            return policy;
+            return sim_keep(json_pack("{sO sO*}", "policy", policy, "message",
+                                      json_object_get(variables, "message")));
     }
     return NULL;
 }

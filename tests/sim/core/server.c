@@ -215,13 +215,15 @@ static struct sim_reply refuse_terminating(const struct sim_request *r, const js
 }
 
 /* A policy with parameters refuses because of another object; one without says what the controller must never do. */
-static struct sim_reply refuse_by_policy(const struct sim_request *r, const json_t *policy)
+static struct sim_reply refuse_by_policy(const struct sim_request *r, const json_t *denial)
 {
+    const json_t *policy = json_object_get(denial, "policy");
+
     if (strcmp(sim_run.actor, "controller") == 0 && !dc_json_at(policy, "spec.paramKind"))
         sim_violate(SIM_FORBIDDEN, "the admission policy %s refuses: %s", sim_name(policy),
                     sim_describe(r));
-    return sim_refusal(403, "Forbidden", "ValidatingAdmissionPolicy '%s' denied request",
-                       sim_name(policy));
+    return sim_refusal(403, "Forbidden", "ValidatingAdmissionPolicy '%s' denied request: %s",
+                       sim_name(policy), dc_json_text_or_empty(denial, "message"));
 }
 
 static struct sim_reply store_object(const struct sim_request *r, int status, const json_t *old,
@@ -266,9 +268,9 @@ static struct sim_reply create_object(const struct sim_request *r, const char **
     const char *wrong = sim_validate(r->kind, object, NULL);
     if (wrong)
         return refuse_invalid(r->kind, object, wrong);
-    const json_t *policy = sim_admit(r, object, NULL);
-    if (policy)
-        return refuse_by_policy(r, policy);
+    const json_t *denial = sim_admit(r, object, NULL);
+    if (denial)
+        return refuse_by_policy(r, denial);
     if (!dc_json_text_is(object, VERSION, "") && !r->dry_run)
         return sim_refusal(500, "",
                            "resourceVersion should not be set on objects to be created");
@@ -354,9 +356,9 @@ static struct sim_reply update_object(const struct sim_request *r, json_t *wante
     const char *wrong = sim_validate(r->kind, object, old);
     if (wrong)
         return refuse_invalid(r->kind, object, wrong);
-    const json_t *policy = sim_admit(r, object, old);
-    if (policy)
-        return refuse_by_policy(r, policy);
+    const json_t *denial = sim_admit(r, object, old);
+    if (denial)
+        return refuse_by_policy(r, denial);
     if (!r->subresource && differs_beside_metadata(object, old))
         count_generation(object, old);
     if (json_equal(object, old))
@@ -446,9 +448,9 @@ static struct sim_reply make_token(const struct sim_request *r)
         return refuse_invalid(
             r->kind, made,
             "spec.expirationSeconds: may not specify a duration less than 10 minutes");
-    const json_t *policy = sim_admit(r, made, NULL);
-    if (policy)
-        return refuse_by_policy(r, policy);
+    const json_t *denial = sim_admit(r, made, NULL);
+    if (denial)
+        return refuse_by_policy(r, denial);
     sim_put(
         made, "status.token",
         json_sprintf("%s:%s:%s:%" PRId64, r->ns, r->name,
