@@ -36,7 +36,7 @@ spec:
   validationActions: [Deny]
 ---
 # Kubernetes deletes a PVC whose owner is gone, so adding an owner amounts to deleting it. The controller adds one only
-# when a DataVolume adopts a PVC, and only if Decant serves DataVolumes.
+# when a DataVolume that it serves adopts a PVC, or when it restores a VM with the role decant-restores.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -59,8 +59,9 @@ spec:
     - expression: >-
         object.metadata.?ownerReferences.orValue([]).all(o, o in oldObject.metadata.?ownerReferences.orValue([]) ||
         o.kind == "DataVolume" &&
-        authorizer.group("cdi.kubevirt.io").resource("datavolumes").subresource("status").check("patch").allowed())
-      message: decant-controller adds an owner to a PVC only for a DataVolume that it serves
+        authorizer.group("cdi.kubevirt.io").resource("datavolumes").subresource("status").check("patch").allowed()) ||
+        authorizer.group("apps").resource("statefulsets").namespace(request.namespace).check("patch").allowed()
+      message: decant-controller adds an owner to a PVC only for a DataVolume that it serves, or for a restore
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
