@@ -95,14 +95,6 @@ rules:
   - apiGroups: [populator.cdi.kubevirt.io]
     resources: [imports, clones, uploads]
     verbs: [list, watch]
-  # Whether these kinds are installed, and by whom: a controller whose kinds belong to another project is off.
-  - apiGroups: [apiextensions.k8s.io]
-    resources: [customresourcedefinitions]
-    resourceNames:
-      - imports.populator.cdi.kubevirt.io
-      - clones.populator.cdi.kubevirt.io
-      - uploads.populator.cdi.kubevirt.io
-    verbs: [get]
   # When a kind is installed, so that nobody has to keep asking. Only names and labels are kept.
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
@@ -226,10 +218,13 @@ metadata:
   name: decant-controller-cdi
   labels: {app.kubernetes.io/part-of: decant, populator.cdi.kubevirt.io/feature: cdi}
 rules:
-  # Whether CDI's kinds are installed, and by whom.
+  # Whether these kinds are installed, and by whom: a controller whose kinds belong to another project is off.
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
     resourceNames:
+      - imports.populator.cdi.kubevirt.io
+      - clones.populator.cdi.kubevirt.io
+      - uploads.populator.cdi.kubevirt.io
       - datavolumes.cdi.kubevirt.io
       - datasources.cdi.kubevirt.io
       - dataimportcrons.cdi.kubevirt.io

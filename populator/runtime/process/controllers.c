@@ -242,7 +242,10 @@ static bool serves_disabled_kind(const struct dc_runtime *rt, const struct dc_co
 
 static int start_slot(struct slot *s, struct dc_err *err)
 {
-    if (s->runtime->config->release || s->controller->n_kinds == 0)
+    /* The populator's own CRDs cannot belong to another project, so it has no permission to get CRDs. */
+    const bool is_populator_only = !dc_caches_have_kind(s->runtime->caches, DC_KUBE_DATAVOLUME);
+
+    if (s->runtime->config->release || s->controller->n_kinds == 0 || is_populator_only)
         return start_controller(s, err);
     ask_next_kind(s);
     return 0;
