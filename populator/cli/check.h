@@ -102,10 +102,11 @@ struct cli_rights {
 };
 /*
  * All of them, as the roles of deploy/rbac give them for these namespaces. *ret must be released,
- * whatever comes of it. DC_NO_MEMORY.
+ * whatever comes of it. DC_NO_MEMORY. Roles that the controller's Deployment shows to be unused
+ * are left out; it may be NULL.
  */
-int cli_rights_read(const char *ns, const char *volumes_ns, struct cli_rights *ret,
-                    struct dc_err *err);
+int cli_rights_read(const char *ns, const char *volumes_ns, const json_t *deployment,
+                    struct cli_rights *ret, struct dc_err *err);
 void cli_rights_done(struct cli_rights *r);
 /* Those manifests as they were when this was built: YAML, several documents. CMakeLists.txt. */
 extern const char cli_rbac[];
@@ -167,6 +168,7 @@ bool cli_usable(const struct cli_question *q, const char *topic, const char *wha
 const json_t *cli_crd_manifest(const struct cli_observation *s, enum dc_kube_kind kind);
 /* Each value that the containers of a Deployment get for an option. A new array; NULL: out of memory. */
 json_t *cli_option_values(const json_t *deployment, const char *option);
+bool cli_is_feature_disabled(const json_t *deployment, const char *feature);
 bool cli_is_by_helm(const struct cli_observation *s);
 /* How to install what is missing or old, by what has installed the rest. */
 const char *cli_install_advice(const struct cli_observation *s);

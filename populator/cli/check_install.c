@@ -10,9 +10,11 @@
 #include "base/num.h"
 #include "base/text/base64.h"
 #include "base/text/buf.h"
+#include "base/text/text_list.h"
 #include "base/time/clock.h"
 #include "cli/text.h"
 #include "kube/yaml_tree.h"
+#include "runtime/features.h"
 
 #define APPLY \
     "kubectl apply -k build/registry, or your own kustomization, of this version of Decant"
@@ -72,6 +74,13 @@ json_t *cli_option_values(const json_t *deployment, const char *option)
         add_values(json_object_get(container, "args"), option, values);
     }
     return values;
+}
+
+bool cli_is_feature_disabled(const json_t *deployment, const char *feature)
+{
+    dc_autojson json_t *disabled = cli_option_values(deployment, "--disable-feature");
+
+    return feature && dc_json_texts_have(disabled, feature);
 }
 
 /* --- Namespaces --- */
@@ -180,8 +189,18 @@ static void add_role(struct cli_rights *r, const json_t *role, const char *ns,
         add_rule(r, rule, right);
 }
 
-int cli_rights_read(const char *ns, const char *volumes_ns, struct cli_rights *ret,
-                    struct dc_err *err)
+static bool is_role_used(const json_t *role, const json_t *deployment)
+{
+    dc_autojson json_t *gateways = cli_option_values(deployment, "--upload-url");
+
+    if (deployment && json_array_size(gateways) == 0 &&
+        strstr(dc_json_text_or_empty(role, "metadata.name"), "decant-gateway"))
+        return false;
+    return !cli_is_feature_disabled(deployment, dc_json_label(role, DC_LABEL_FEATURE));
+}
+
+int cli_rights_read(const char *ns, const char *volumes_ns, const json_t *deployment,
+                    struct cli_rights *ret, struct dc_err *err)
 {
     static const char end[] = "\n---\n";
     const char *at = cli_rbac;
@@ -199,7 +218,8 @@ int cli_rights_read(const char *ns, const char *volumes_ns, struct cli_rights *r
             break;
     }
     for (size_t i = 0; i < json_array_size(ret->manifests); i++)
-        add_role(ret, json_array_get(ret->manifests, i), ns, volumes_ns);
+        if (is_role_used(json_array_get(ret->manifests, i), deployment))
+            add_role(ret, json_array_get(ret->manifests, i), ns, volumes_ns);
     for (size_t i = 0; i < DC_LEN(agent); i++)
         add_right(ret, &(struct cli_right){.account = AGENT,
                                            .group = "",

@@ -12,6 +12,7 @@
 #include "base/text/text_list.h"
 #include "runtime/cdi_names.h"
 #include "runtime/crd_owner.h"
+#include "runtime/features.h"
 
 #define DISABLE "--disable-controller"
 
@@ -49,10 +50,18 @@ static bool is_foreign(const struct cli_observation *s, enum dc_kube_kind kind)
     return false;
 }
 
+static bool is_disabled(const struct cli_observation *s, enum dc_kube_kind kind)
+{
+    return cli_is_feature_disabled(s->object[CLI_DEPLOYMENT].body, dc_get_feature(kind));
+}
+
 static const char *advise_on_crd(const struct cli_observation *s, enum dc_kube_kind kind)
 {
     if (!cli_is_by_helm(s) || kind == DC_KUBE_VMEXPORT)
         return cli_install_advice(s);
+    if (is_in_group(kind, DC_KUBE_GROUP) && is_disabled(s, DC_KUBE_VOLUMEEXPORT))
+        return "kubectl apply -f deploy/helm/decant/charts/crds/crds (of this version of "
+               "Decant): Helm does not upgrade CRDs";
     return is_in_group(kind, "cdi.kubevirt.io")
                ? "kubectl apply -f deploy/helm/decant/charts/cdi/crds (of this version of "
                  "Decant): Helm does not upgrade CRDs"
@@ -116,7 +125,7 @@ void cli_check_crds(const struct cli_observation *s, struct cli_findings *f)
         const struct cli_question *q = &s->crd[kind];
         char name[DC_CRD_NAME_SIZE], what[DC_CRD_NAME_SIZE + 4];
 
-        if (!cli_crd_manifest(s, kind) || is_foreign(s, kind) ||
+        if (!cli_crd_manifest(s, kind) || is_foreign(s, kind) || is_disabled(s, kind) ||
             (q->answer == DC_KUBE_NOT_FOUND && !is_in_group(kind, DC_KUBE_GROUP)))
             continue;
         (void)snprintf(what, sizeof what, "CRD %s", dc_kube_crd_name(kind, name));
@@ -166,6 +175,21 @@ static void check_part(const struct cli_observation *s, size_t i, const json_t *
                         part->controller, name);
 }
 
+/* Helm never deletes CRDs, and kubectl apply does not delete roles either. */
+static void check_disabled_part(const struct cli_observation *s, size_t i,
+                                struct cli_findings *f)
+{
+    const enum dc_kube_kind kind = cli_parts[i].kind;
+    const bool has_crd = s->crd[kind].answer == DC_KUBE_DONE && !is_foreign(s, kind);
+
+    if (has_crd || dc_json_bool(s->part_right[i].body, "status.allowed"))
+        cli_add_finding(
+            f, CLI_NOTE, "controller",
+            "see \"Populator only\" in deploy/docs/reference/installation-options.md",
+            "the feature %s is disabled, but the %s for %ss is still installed",
+            dc_get_feature(kind), has_crd ? "CRD" : "role", dc_kube_resource(kind)->kind);
+}
+
 void cli_check_parts(const struct cli_observation *s, struct cli_findings *f)
 {
     dc_autojson json_t *disabled = cli_option_values(s->object[CLI_DEPLOYMENT].body, DISABLE);
@@ -175,8 +199,14 @@ void cli_check_parts(const struct cli_observation *s, struct cli_findings *f)
     json_array_foreach (disabled, i, name)
         cli_add_finding(f, CLI_NOTE, "controller", NULL,
                         "controller %s is off: " DISABLE " names it", json_string_value(name));
+    if (is_disabled(s, DC_KUBE_VOLUMEEXPORT))
+        cli_add_finding(f, CLI_OK, "controller", NULL,
+                        "installed without snapshots, restores, exports and backups");
     for (i = 0; i < CLI_PARTS; i++)
-        check_part(s, i, disabled, f);
+        if (is_disabled(s, cli_parts[i].kind))
+            check_disabled_part(s, i, f);
+        else
+            check_part(s, i, disabled, f);
 }
 
 /* --- What makes the API server call the gateway --- */
@@ -199,7 +229,8 @@ void cli_check_webhooks(const struct cli_observation *s, struct cli_findings *f)
     const struct cli_question *hooks = &s->object[CLI_WEBHOOKS],
                               *api = &s->object[CLI_UPLOAD_API];
     const bool is_left = s->crd[DC_KUBE_DATAVOLUME].answer == DC_KUBE_NOT_FOUND ||
-                         is_foreign(s, DC_KUBE_DATAVOLUME);
+                         is_foreign(s, DC_KUBE_DATAVOLUME) ||
+                         is_disabled(s, DC_KUBE_DATAVOLUME);
     const bool has_hooks = cli_usable(
         hooks, "webhooks", "MutatingWebhookConfiguration " DC_UPLOAD_WEBHOOK, NULL, f);
     /* CDI has an APIService of the same name. */

@@ -8,6 +8,7 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "cli/missing_kind.h"
 #include "cli/text.h"
 #include "kube/object.h"
 
@@ -155,6 +156,8 @@ void cli_ask(struct cli_session *s, struct cli_question *q, size_t n)
         q[i] = (struct cli_question){.answer = DC_KUBE_UNKNOWN, .err = err};
     if (calls)
         give_up(q, n, calls, &err);
+    for (size_t i = 0; i < n; i++)
+        cli_explain_missing_kind(s, &q[i]);
 }
 
 void cli_question_done(struct cli_question *q)

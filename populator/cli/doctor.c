@@ -150,7 +150,8 @@ static int ask_rights(struct cli_session *session, struct cli_observation *s,
 {
     dc_autojson json_t *bodies = json_array(); /* keeps them until all are asked */
 
-    if (cli_rights_read(s->ns, s->volumes_ns, &s->rights, err) != 0)
+    if (cli_rights_read(s->ns, s->volumes_ns, s->object[CLI_DEPLOYMENT].body, &s->rights,
+                        err) != 0)
         return -1;
     s->right = calloc(s->rights.n, sizeof *s->right);
     for (size_t i = 0; s->right && i < s->rights.n; i++) {

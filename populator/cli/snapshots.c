@@ -336,11 +336,6 @@ static int print_snapshots(struct cli_session *s, const char *ns, unsigned outpu
     dc_autojson json_t *snapshots = NULL;
     enum dc_kube_answer answer = cli_list(s, &list, &snapshots, err);
 
-    if (answer == DC_KUBE_NOT_FOUND) {
-        dc_err_clear(err);
-        return dc_fail(err, DC_NOT_FOUND, 0,
-                       "this cluster does not serve WorkloadSnapshots; install deploy/crds");
-    }
     if (answer != DC_KUBE_DONE)
         return -1;
     dc_autojson json_t *exports = list_exports(s, ns);

@@ -328,9 +328,20 @@ static int compare_export(const struct proof *p, int image, struct dc_err *err)
                : dc_pattern_compare(image, p->seed, DC_PATTERN_BYTES, err);
 }
 
+static int require_exports(struct proof *p, struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_VOLUMEEXPORT, .ns = p->ns}};
+    dc_autojson json_t *exports = NULL;
+
+    if (cli_list(p->session, &list, &exports, &(struct dc_err){0}) == DC_KUBE_NOT_FOUND)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "Decant is installed without exports");
+    return 0;
+}
+
 static int check_export(struct proof *p, struct dc_err *err)
 {
-    if (require_disk(p, err) != 0 || proof_require_allowed_directory(p, "disk", err) != 0 ||
+    if (require_exports(p, err) != 0 || require_disk(p, err) != 0 ||
+        proof_require_allowed_directory(p, "disk", err) != 0 ||
         proof_download(p, "disk", "export.img", "raw", err) != 0)
         return -1;
     dc_autoclose int image = proof_open_file(p, "export.img", O_RDONLY, err);
@@ -353,7 +364,7 @@ static int compare_metadata(struct proof *p, struct dc_err *err)
 
 static int check_files(struct proof *p, struct dc_err *err)
 {
-    if (proof_require_allowed_directory(p, "files", err) != 0 ||
+    if (require_exports(p, err) != 0 || proof_require_allowed_directory(p, "files", err) != 0 ||
         proof_download(p, "files", "files.tar", "tar", err) != 0 ||
         fill_by_upload(p, (struct proof_claim){.role = "archive"}, true, err) != 0)
         return -1;

@@ -100,7 +100,7 @@ static void rights_put(struct cli_observation *s)
 {
     struct dc_err err = {0};
 
-    assert_int_equal(cli_rights_read(s->ns, s->volumes_ns, &s->rights, &err), 0);
+    assert_int_equal(cli_rights_read(s->ns, s->volumes_ns, NULL, &s->rights, &err), 0);
     s->right = calloc(s->rights.n, sizeof *s->right);
     for (size_t i = 0; i < s->rights.n; i++)
         put(&s->right[i],

@@ -35,7 +35,7 @@ static void the_manifests_rights(void **state)
     struct dc_err err = {0};
 
     (void)state;
-    assert_int_equal(cli_rights_read("system", "volumes", &rights, &err), 0);
+    assert_int_equal(cli_rights_read("system", "volumes", NULL, &rights, &err), 0);
     assert_true(rights.n > 40 && rights.n < CLI_RIGHTS_MAX); /* none was cut off */
     for (size_t i = 0; i < DC_LEN(wanted); i++) {
         const struct cli_right *w = &wanted[i];
@@ -56,6 +56,24 @@ static void the_manifests_rights(void **state)
 
         assert_true(r->account[0] && r->group && r->resource && r->resource[0] && r->verb);
         assert_true(!r->ns || is(r->ns, "system") || is(r->ns, "volumes"));
+    }
+    cli_rights_done(&rights);
+}
+
+static void unused_roles_are_not_required(void **state)
+{
+    dc_autojson json_t *deployment =
+        json_pack("{s{s{s{s[{s[s]}]}}}}", "spec", "template", "spec", "containers", "args",
+                  "--disable-feature=cdi");
+    static struct cli_rights rights;
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(cli_rights_read("system", "volumes", deployment, &rights, &err), 0);
+    assert_true(rights.n > 40);
+    for (size_t i = 0; i < rights.n; i++) {
+        assert_string_not_equal(rights.right[i].account, "decant-gateway");
+        assert_string_not_equal(rights.right[i].group, "cdi.kubevirt.io");
     }
     cli_rights_done(&rights);
 }
@@ -93,6 +111,7 @@ static void a_review(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(the_manifests_rights),
+                                       cmocka_unit_test(unused_roles_are_not_required),
                                        cmocka_unit_test(a_review)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/missing_kind.h - recognises requests for a feature that the installation leaves out. */
+#pragma once
+#include "cli/cluster_session.h"
+
+/*
+ * If the request failed because its API group is not installed, replaces the error with one that
+ * explains this. A list then has the answer DC_KUBE_NOT_FOUND. Other requests have
+ * DC_KUBE_INVALID, so that nobody mistakes the missing kind for a missing object.
+ */
+void cli_explain_missing_kind(struct cli_session *s, struct cli_question *q);
