@@ -156,6 +156,9 @@ void cli_check_devices(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_claims(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_kept_volumes(const struct cli_observation *s, struct cli_findings *f);
 
+/* For a cluster without an installation: reports what an earlier one has left in the way. */
+void cli_check_leftovers(struct cli_session *session, struct cli_findings *f);
+
 /* --- For the checks --- */
 
 /*

@@ -266,6 +266,8 @@ static void find_none(struct cli_session *session, const struct cli_settings *se
         cli_add_finding(f, CLI_WRONG, "install", NULL,
                         "Decant is not installed on this cluster: push its images with "
                         "deploy/image/build --push, which prints how to install them");
+    if (all->n == 0 && !all->unsure)
+        cli_check_leftovers(session, f);
 }
 
 /*
