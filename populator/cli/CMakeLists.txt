@@ -39,7 +39,7 @@ decant_room(cli
         backups/recovery.c backups/salvage.c backups/store.c backups/verify.c backups/volume.c
         proof/checks.c proof/host_directory.c proof/leftovers.c proof/objects.c proof/programs.c proof/proof.c proof/report.c
         proof/start_over.c storage_traits.c
-        check_leftovers.c missing_kind.c
+        check_leftovers.c check_rollouts.c missing_kind.c
     LINK decant_base decant_net decant_catalogue decant_copy decant_recovery decant_kube decant_plan decant_runtime)
 decant_program(decant cli SOURCES main.c FOLDER ${CMAKE_INSTALL_BINDIR})
 target_link_libraries(decant PRIVATE confined_child)

@@ -147,6 +147,7 @@ void cli_check_rights(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_controller(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_gateways(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_agents(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_rollouts(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_bundles(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_confinement(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_tls(const struct cli_observation *s, struct cli_findings *f);

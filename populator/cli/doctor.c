@@ -301,10 +301,11 @@ static int find_ns(struct cli_session *session, const struct cli_settings *setti
 static void run_checks(const struct cli_observation *s, struct cli_findings *f)
 {
     static void (*const checks[])(const struct cli_observation *s, struct cli_findings *f) = {
-        cli_check_crds,    cli_check_namespaces,  cli_check_rights,   cli_check_controller,
-        cli_check_parts,   cli_check_webhooks,    cli_check_gateways, cli_check_agents,
-        cli_check_bundles, cli_check_confinement, cli_check_tls,      cli_check_drivers,
-        cli_check_plugins, cli_check_devices,     cli_check_claims,   cli_check_kept_volumes,
+        cli_check_crds,     cli_check_namespaces,  cli_check_rights,   cli_check_controller,
+        cli_check_parts,    cli_check_webhooks,    cli_check_gateways, cli_check_agents,
+        cli_check_bundles,  cli_check_confinement, cli_check_tls,      cli_check_drivers,
+        cli_check_plugins,  cli_check_devices,     cli_check_claims,   cli_check_kept_volumes,
+        cli_check_rollouts,
     };
 
     for (size_t i = 0; i < DC_LEN(checks); i++)
