@@ -40,7 +40,8 @@ decant_room(cli
         proof/checks.c proof/host_directory.c proof/leftovers.c proof/objects.c proof/programs.c proof/proof.c proof/report.c
         proof/start_over.c storage_traits.c
         check_leftovers.c check_rollouts.c missing_kind.c
-    LINK decant_base decant_net decant_catalogue decant_copy decant_recovery decant_kube decant_plan decant_runtime)
+        support/bundle.c support/redact.c support/tarball.c
+    LINK decant_base decant_net decant_catalogue decant_copy decant_recovery decant_kube decant_plan decant_runtime PkgConfig::ARCHIVE)
 decant_program(decant cli SOURCES main.c FOLDER ${CMAKE_INSTALL_BINDIR})
 target_link_libraries(decant PRIVATE confined_child)
 # Of the room runtime it needs no gRPC, which would open descriptors before main() has looked at the standard ones.

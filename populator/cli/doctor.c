@@ -11,6 +11,7 @@
 #include "cli/check.h"
 #include "cli/locate.h"
 #include "cli/proof/proof.h"
+#include "cli/support/bundle.h"
 #include "cli/text.h"
 #include "kube/yaml_tree.h"
 #include "runtime/names.h"
@@ -325,10 +326,14 @@ static int print_findings(const struct cli_findings *f, enum cli_output output,
     return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "findings") : cli_print(page.data, err);
 }
 
-static enum copy_exit report_findings(const struct cli_findings *f,
-                                      const struct cli_settings *settings, struct dc_err *err)
+static enum copy_exit report_findings(struct cli_session *session,
+                                      const struct cli_observation *s,
+                                      const struct cli_findings *f, struct dc_err *err)
 {
-    (void)print_findings(f, (enum cli_output)settings->output, err);
+    if (print_findings(f, (enum cli_output)session->settings->output, err) == 0 &&
+        session->settings->file)
+        (void)cli_write_support_bundle(
+            session, s->ns, s->volumes_ns ? s->volumes_ns : cli_get_volumes_ns(NULL), f, err);
     return cli_findings_count(f, CLI_WRONG) > 0 ? COPY_EXIT_WRONG : COPY_EXIT_OK;
 }
 
@@ -345,7 +350,7 @@ static enum copy_exit examine_cluster(struct cli_session *session,
     if (find_ns(session, settings, &ns, f, err) != 0)
         return COPY_EXIT_CLUSTER;
     if (!ns)
-        return report_findings(f, settings, err);
+        return report_findings(session, &s, f, err);
     s.ns = ns;
     ask_deployment(session, &s);
     s.volumes_ns = settings->volumes_ns ? settings->volumes_ns
@@ -355,7 +360,7 @@ static enum copy_exit examine_cluster(struct cli_session *session,
     if (observe_cluster(session, &s, err) != 0)
         return COPY_EXIT_CLUSTER;
     run_checks(&s, f);
-    return report_findings(f, settings, err);
+    return report_findings(session, &s, f, err);
 }
 
 enum copy_exit cli_doctor(const struct cli_settings *settings)
@@ -365,6 +370,11 @@ enum copy_exit cli_doctor(const struct cli_settings *settings)
     enum copy_exit code = COPY_EXIT_OK;
     struct dc_err err = {0};
 
+    if (settings->file && settings->storage_class) {
+        fprintf(stderr,
+                "decant doctor: --support-bundle cannot be combined with --storage-class\n");
+        return COPY_EXIT_USAGE;
+    }
     if (!f)
         (void)dc_fail(&err, DC_NO_MEMORY, 0, "findings");
     else if (cli_session_open(&session, settings, &err) == 0)

@@ -139,6 +139,10 @@ OPTION(tested_size, size, SIZE, "size", "SIZE", .min = 32 * DC_MIB, .max = 1024 
 OPTION(test_ns, proof_ns, STRING, "proof-namespace", "NAMESPACE",
        .help = "With --storage-class: an existing namespace for the PVCs and pods, such as one "
                "with the Secrets that the StorageClass needs. Default: a new one.");
+OPTION(support_bundle, file, STRING, "support-bundle", "FILE",
+       .help = "Also write a .tar.gz file for a bug report, with the findings, versions, and "
+               "Decant's objects, events and logs. Secrets are left out, and credentials are "
+               "redacted.");
 
 /* New PVCs. */
 OPTION(to_claim, claim, STRING, "to", "PVC", .required = true,
@@ -293,7 +297,7 @@ static const struct command {
      .options = {&release, WAITING, &ns, CLUSTER}},
     {"decant doctor", "Check the installation, and show how to fix problems.", cli_doctor,
      .options = {&system_ns, &volumes_ns, &doctor_patience, &tested_class, &tested_size,
-                 &test_ns, &forward, &ca_file, CLUSTER}},
+                 &test_ns, &support_bundle, &forward, &ca_file, CLUSTER}},
 };
 static_assert(DC_LEN(commands) == CLI_COMMANDS, "CLI_COMMANDS is the length of the table");
 
