@@ -9,6 +9,7 @@ rules:
   - level: Metadata
     users:
       - system:serviceaccount:decant-system:decant-controller
+      - system:serviceaccount:decant-system:decant-gateway
       - system:serviceaccount:decant-system:decant-node
   # Whether the sidecars of the driver read its Secrets.
   - level: Metadata
