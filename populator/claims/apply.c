@@ -159,6 +159,8 @@ static int make_hidden_patch(const struct dc_action_run *run, json_t **ret, stru
 
     if (a->kind == DC_ACT_RECORD_FILL)
         return dc_hidden_claim_record_fill(hidden, a, run->s->bundle, f->starts_over, ret, err);
+    if (a->kind == DC_ACT_RECORD_WRITER)
+        return dc_hidden_claim_record_writer(hidden, a->node, ret, err);
     if (a->kind == DC_ACT_RECORD_DONE) {
         dc_autojson json_t *labels = dc_probe_parse_labels(dc_text(f->labels));
         const char *digest = run->s->cache.clone
@@ -232,6 +234,7 @@ static void keep_volume(struct dc_action_run *run)
         [DC_KEEP_NOT_EMPTY] = DC_KEPT_NOT_EMPTY,
         [DC_KEEP_MAYBE_SHARED] = DC_KEPT_MAYBE_SHARED,
         [DC_KEEP_MAYBE_USED] = DC_KEPT_MAYBE_USED,
+        [DC_KEEP_WRITER_LOST] = DC_KEPT_WRITER_LOST,
     };
     const char *owner = run->s->handover
                             ? dc_json_text_or_empty(run->s->handover, "claim")
@@ -439,6 +442,7 @@ static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
     [DC_ACT_RECORD_FILL] = record_on_hidden_claim,
     [DC_ACT_ATTACH] = attach_volume,
     [DC_ACT_CREATE_WORKER] = dc_run_create_worker,
+    [DC_ACT_RECORD_WRITER] = record_on_hidden_claim,
     [DC_ACT_START_FILL] = dc_run_start_fill,
     [DC_ACT_RECORD_CHECKPOINT] = record_on_hidden_claim,
     [DC_ACT_RECORD_DONE] = record_on_hidden_claim,

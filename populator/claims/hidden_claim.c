@@ -18,6 +18,7 @@
 #include "kube/patch.h"
 #include "observe/clone.h"
 #include "observe/route_record.h"
+#include "observe/writer.h"
 #include "runtime/names.h"
 #include "runtime/storage/private_storage.h"
 
@@ -259,9 +260,21 @@ int dc_hidden_claim_record_fill(const json_t *hidden, const struct dc_action *a,
         set_annotation(&patch, DC_NOTE_BUNDLE, json_string(bundle));
     if (starts_over && dc_json_annotation(hidden, DC_NOTE_CHECKPOINT))
         set_annotation(&patch, DC_NOTE_CHECKPOINT, json_string(""));
+    if (a->writer_stopped)
+        set_annotation(&patch, DC_NOTE_WRITER_NODE, json_string(""));
     if (a->sends)
         set_annotation(&patch, DC_NOTE_SENDS, json_sprintf("%" PRId64, a->generation));
     set_annotation(&patch, DC_NOTE_GENERATION, json_sprintf("%" PRId64, a->generation));
+    return dc_kube_patch_take(&patch, ret, err);
+}
+
+int dc_hidden_claim_record_writer(const json_t *hidden, const char *node, json_t **ret,
+                                  struct dc_err *err)
+{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
+
+    test_attempt(&patch, hidden);
+    set_annotation(&patch, DC_NOTE_WRITER_NODE, json_string(node));
     return dc_kube_patch_take(&patch, ret, err);
 }
 

@@ -87,6 +87,8 @@ int dc_hidden_claim_record_done(const json_t *hidden, const struct dc_fill_resul
                                 bool releases, json_t **ret, struct dc_err *err);
 /* Whether it is marked with the digest of a cached volume's fill. */
 bool dc_hidden_claim_inherits_digest(const json_t *hidden);
+int dc_hidden_claim_record_writer(const json_t *hidden, const char *node, json_t **ret,
+                                  struct dc_err *err);
 int dc_hidden_claim_record_failed(const json_t *hidden, const struct dc_report *report,
                                   json_t **ret, struct dc_err *err);
 /*

@@ -25,6 +25,7 @@
 #include "observe/route_record.h"
 #include "observe/slots.h"
 #include "observe/successor.h"
+#include "observe/writer.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/private_storage.h"
@@ -657,6 +658,7 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     dc_observe_successor(view, e, ret);
     dc_observe_spares(view, e, ret);
     observe_findings(view, e, ret);
+    dc_observe_writer(view, ret);
     if (o->hidden.uid[0])
         (void)snprintf(e->fill_id, sizeof e->fill_id, "%s", o->hidden.uid);
     return 0;

@@ -51,6 +51,8 @@ enum dc_disposal dc_choose_disposal(struct dc_attempt attempt)
         return DC_DISPOSE_BY_POLICY;
     if (has_unexplained_files(attempt))
         return DC_KEEP_NOT_EMPTY;
+    if (route->supply == DC_SUPPLY_STATIC && attempt.writer_is_lost)
+        return DC_KEEP_WRITER_LOST;
     /* A static volume keeps its reclaim policy (I3). */
     if (route->supply == DC_SUPPLY_STATIC || !attempt.volume->retain)
         return DC_DISPOSE_BY_POLICY;

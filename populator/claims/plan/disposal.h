@@ -21,6 +21,8 @@ enum dc_disposal {
     DC_KEEP_MAYBE_SHARED,
     /* The volume may have reached a user before etcd was restored. */
     DC_KEEP_MAYBE_USED,
+    /* It is a static volume, and a node that has left the cluster may still be writing to it. */
+    DC_KEEP_WRITER_LOST,
 };
 
 struct dc_attempt {
@@ -28,11 +30,13 @@ struct dc_attempt {
     const struct dc_obs_volume *volume;
     const struct dc_obs_fill *fill;
     bool agent_was_replaced;
+    bool writer_is_lost;
 };
 
 static inline struct dc_attempt dc_attempt_of(const struct dc_observed *o)
 {
-    return (struct dc_attempt){&o->hidden, &o->volume, &o->fill, o->agents.replaced};
+    return (struct dc_attempt){&o->hidden, &o->volume, &o->fill, o->agents.replaced,
+                               o->writer.lost};
 }
 
 enum dc_disposal dc_choose_disposal(struct dc_attempt attempt);

@@ -140,7 +140,7 @@ struct dc_obs_agents {
     bool zone_is_empty; /* The volume is intact, but no node that can reach it is up. */
     bool on_selected,
         on_fill_node; /* a ready one on the claim's selected node, on the hidden claim's node */
-    /* No Node object, or tainted out-of-service: an administrator's word that nothing writes. */
+    /* No Node object, or tainted out-of-service. Its processes may still be running. */
     bool fill_node_gone, selected_node_gone,
         stranded;  /* stranded: all that can reach the volume */
     bool replaced; /* the agent's pod on the hidden claim's node is younger than that claim */
@@ -184,6 +184,14 @@ struct dc_obs_fill {
     uint64_t at_ms;              /* FAILED, NONE with lost: when */
 };
 
+/* The agent or worker pod that was last asked to write the volume. See plan_replace.c. */
+struct dc_obs_writer {
+    const char *node; /* As recorded on the temporary PVC, or "". */
+    bool unrecorded;  /* A worker pod runs on another node than the recorded one. */
+    bool exited;      /* kubelet reports that the worker pod has ended. */
+    bool lost;        /* It has left the cluster without confirming that it has stopped. */
+};
+
 struct dc_observed {
     uint64_t now_ms; /* monotonic */
     uint8_t jitter;  /* random; spreads retries */
@@ -213,5 +221,6 @@ struct dc_observed {
     struct dc_obs_worker worker;
     struct dc_obs_agents agents;
     struct dc_obs_fill fill;
+    struct dc_obs_writer writer;
     struct dc_obs_export export;
 };

@@ -42,6 +42,7 @@
     X(ATTACH, "our VolumeAttachment of the volume to node")                                   \
     X(CREATE_WORKER,                                                                          \
       "the pod that fills the volume, with its certificate; or both, if it takes two")        \
+    X(RECORD_WRITER, "record the node of the worker pod, before that pod may write")          \
     X(START_FILL, "tell the agent on node to fill, or find that it does; then watch it")      \
     X(RECORD_CHECKPOINT, "on the hidden claim, from where another pod can go on")             \
     X(RECORD_DONE, "the completion marker on the hidden claim")                               \
@@ -109,7 +110,8 @@ struct dc_action {
     int64_t generation;      /* RECORD_FILL, *_FILL, CREATE_WORKER: fencing number */
     bool later; /* START_FILL: without the volume, until somebody sends an upload */
     bool sends; /* RECORD_FILL: somebody sends an upload, and the volume is attached for it */
-    struct dc_route route;     /* CREATE_HIDDEN_CLAIM */
+    bool writer_stopped;   /* RECORD_FILL: the recorded worker pod is known to have stopped */
+    struct dc_route route; /* CREATE_HIDDEN_CLAIM */
     enum dc_disposal disposal; /* RECLAIM_RETAIN: why the volume is kept */
     bool releases;             /* RECORD_DONE: our finalizer off the hidden claim with it */
     bool

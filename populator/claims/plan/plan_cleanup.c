@@ -88,7 +88,7 @@ bool plan_cancel_fill(const struct dc_observed *o, struct dc_action *a)
     const struct dc_obs_hidden_claim *p = &o->hidden;
 
     if (o->agents.fill_node_gone)
-        return false; /* nothing writes on a node that does not exist */
+        return false; /* Nobody can confirm it, so the volume is never used again. */
     if (!o->agents.on_fill_node) {
         plan_report(a, a->report.phase, DC_EVENT_WARNING, "AgentLost",
                     "waiting for the decant-node agent on node %s to release volume %s: %s",

@@ -74,6 +74,8 @@ plan_step plan_stop_writer;
 bool plan_report_progress(const struct dc_observed *o, const char *node, struct dc_action *a);
 /* Starts over with a new volume if the agents that began the fill were removed. */
 plan_step plan_replace_agents;
+/* Starts over with a new volume, because the writer of this one may still be running. */
+plan_step plan_leave_lost_writer;
 /* Asks the scheduler for another node if the one that it selected has been deleted. */
 plan_step plan_leave_deleted_node;
 /* Keeps a zonal volume until its zone has a node again. */

@@ -140,28 +140,6 @@ bool plan_replace_agents(const struct dc_observed *o, struct dc_action *a)
     return plan_discard(o, a);
 }
 
-/* Nothing writes on the hidden claim's node any more: go on elsewhere, where the volume can be reached from elsewhere. */
-static bool node_gone(const struct dc_observed *o, struct dc_action *a)
-{
-    const struct dc_obs_hidden_claim *p = &o->hidden;
-
-    plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "NodeGone",
-                "node %s is gone; filling volume %s from another node", p->node,
-                p->volume_name);
-    if (plan_detach(o, a) || plan_end_export(o, a))
-        return true;
-    if (plan_set(o->agents.fit_node))
-        return plan_record(o->agents.fit_node, p->generation + 1, a);
-    if (plan_remote_copy(o, a) || await_detach(o, a) || plan_await_zone(o, a))
-        return true;
-    plan_report(
-        a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
-        "node %s is gone, and volume %s with it: no other node with a decant-node agent can "
-        "reach it; starting over with another volume",
-        p->node, p->volume_name);
-    return plan_discard(o, a);
-}
-
 static void report_start(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
@@ -212,7 +190,7 @@ static bool start_fill(const struct dc_observed *o, struct dc_action *a)
     if (p->deferred && !o->agents.on_fill_node && o->agents.fill_node_gone)
         return replace_waiting(o, a);
     if (!o->agents.on_fill_node && o->agents.fill_node_gone)
-        return node_gone(o, a);
+        return plan_leave_lost_writer(o, a);
     if (!o->agents.on_fill_node) {
         plan_report(
             a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentLost",

@@ -23,6 +23,7 @@
 /* The try is over with the pod that was there. */
 static bool record_next(const struct dc_observed *o, struct dc_action *a)
 {
+    a->writer_stopped = o->writer.exited;
     a->from = o->export.over ? "" : o->export.node;
     return plan_record_next(o, o->hidden.sends, a);
 }
@@ -177,6 +178,12 @@ static bool run_worker(const struct dc_observed *o, struct dc_action *a)
         return false;
     if (o->hidden.generation < 1)
         return plan_record(o->hidden.node, 1, a);
+    if (o->writer.lost)
+        return plan_leave_lost_writer(o, a);
+    if (o->writer.unrecorded) {
+        a->node = w->node;
+        return plan_do(a, DC_ACT_RECORD_WRITER);
+    }
     if (w->state == DC_WORKER_NONE) {
         /* Nobody has seen it end: taken away by force. */
         if (fill != DC_FILL_UNKNOWN && fill != DC_FILL_FAILED)
@@ -230,6 +237,7 @@ bool plan_write_by_worker(const struct dc_observed *o, struct dc_action *a)
     (void)plan_conclude_fill(o, a);
     /* The temporary PVC keeps its finalizer until the pod is gone. */
     a->releases = false;
+    a->writer_stopped = o->fill.use == DC_USE_IDLE;
     /* When an upload pauses, any agent can wait for it in place of the pod. */
     if (o->fill.use != DC_USE_WRITES && !plan_set(o->export.node))
         a->from = o->agents.any_node;

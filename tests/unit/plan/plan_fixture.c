@@ -80,6 +80,7 @@ void at_resolve(struct dc_observed *o)
                    .volume_only_node = "",
                    .source_node = ""},
         .fill = {.digest = "", .reason = "", .message = "", .refused_by = ""},
+        .writer.node = "node-1",
         .export = {.node = "", .message = ""},
     };
 }

@@ -363,10 +363,10 @@ static void at_gone(struct dc_observed *o)
       (o->claim.deleting = true, o->fill.state = DC_FILL_SUCCEEDED, \
        o->hidden.populated = "none asked")) \
     X(export_rebind, exported, REBIND, Rebinding, "Rebinding", o->hidden.populated = "none asked") \
-    X(export_node_gone, exported, END_EXPORT, Filling, "NodeGone", \
+    X(export_node_gone, exported, END_EXPORT, Pending, "NodeGone", \
       (o->fill.state = DC_FILL_UNKNOWN, o->agents.on_fill_node = false, \
        o->agents.fill_node_gone = true)) \
-    X(export_node_moves, exported, RECORD_FILL, Filling, "NodeGone", \
+    X(export_node_moves, exported, DELETE_HIDDEN_CLAIM, Pending, "NodeGone", \
       (o->fill.state = DC_FILL_UNKNOWN, o->agents.on_fill_node = false, o->export.over = true, \
        o->agents.fill_node_gone = true, o->agents.fit_node = "", \
        o->agents.volume_only_node = "node-3")) \

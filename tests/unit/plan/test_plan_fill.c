@@ -130,9 +130,10 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
       o->fill.at_ms = AT_MS)                                                                   \
     X(agent_again, fill, START_FILL, Filling, "AgentUnreachable", o->fill.lost = 1;            \
       o->fill.at_ms = AT_MS - 1000)                                                            \
-    X(node_gone, fill, RECORD_FILL, Filling, "NodeGone", o->agents.on_fill_node = false;       \
+    X(node_gone, fill, DELETE_HIDDEN_CLAIM, Pending, "NodeGone",                               \
+      o->agents.on_fill_node = false;                                                          \
       o->agents.fill_node_gone = true; o->agents.fit_node = "node-2")                          \
-    X(node_gone_attached, attached, DETACH, Filling, "NodeGone",                               \
+    X(node_gone_attached, attached, DETACH, Pending, "NodeGone",                               \
       o->agents.on_fill_node = false;                                                          \
       o->agents.fill_node_gone = true; o->agents.fit_node = "node-2")                          \
     X(node_gone_with_volume, fill, DELETE_HIDDEN_CLAIM, Pending, "NodeGone",                   \
@@ -144,7 +145,7 @@ static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
     X(agents_retired_when_done, fill, RECORD_DONE, Rebinding, "Filled",                        \
       o->fill.state = DC_FILL_SUCCEEDED;                                                       \
       o->agents.fill_node_gone = o->agents.retired = true)                                     \
-    X(node_gone_others_full, fill, REST, Filling, "VolumeLimitReached",                        \
+    X(node_gone_others_full, fill, DELETE_HIDDEN_CLAIM, Pending, "NodeGone",                   \
       o->agents.on_fill_node = false;                                                          \
       o->agents.fill_node_gone = true; o->agents.fit_node = "";                                \
       o->agents.full_node = "node-2")                                                          \

@@ -70,6 +70,11 @@
       o->worker.possible = false)                                                              \
     X(no_pod_stranded, worker, DELETE_HIDDEN_CLAIM, Pending, "NodeGone", NO_POD(o);            \
       o->agents.stranded = true)                                                               \
+    X(unrecorded, worker, RECORD_WRITER, NONE, "", o->writer.unrecorded = true)                \
+    X(writer_lost, worker, DELETE_HIDDEN_CLAIM, Pending, "NodeGone", NO_POD(o);                \
+      o->writer.lost = true)                                                                   \
+    X(writer_lost_static, worker, RECLAIM_RETAIN, Pending, "NodeGone", NO_POD(o);              \
+      o->writer.lost = true; o->hidden.route.supply = DC_SUPPLY_STATIC)                        \
     X(again_soon, worker, REST, Filling, "WorkerStarting", NO_POD(o);                          \
       o->hidden.generation = 2; o->worker.ended_ms = AT_MS)                                    \
     X(again, worker, CREATE_WORKER, Filling, "WorkerStarting", NO_POD(o);                      \

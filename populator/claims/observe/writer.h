@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+/* observe/writer.h - who was last asked to write a volume, and what has become of it. */
+#pragma once
+#include "observe/observation.h"
+
+/*
+ * On the temporary PVC: the node of the last worker pod that was allowed to write, or "" once that
+ * pod is known to have stopped. The default is DC_NOTE_NODE. The pod itself is no record, because
+ * Kubernetes removes the pods of a lost node while they run.
+ */
+#define DC_NOTE_WRITER_NODE DC_PREFIX "writer-node"
+
+/* Call it after the worker pod and the fill have been observed. */
+void dc_observe_writer(struct dc_view *view, struct dc_observation *s);
