@@ -94,6 +94,11 @@ bool dc_node_down(const json_t *node)
            dc_json_find(taints, "key", UNREACHABLE);
 }
 
+bool dc_agent_is_unreachable(const struct dc_view *view, const char *node)
+{
+    return json_object_get(dc_caches_unreachable_nodes(view->caches), node) != NULL;
+}
+
 /* Kubernetes v1.36, k8s.io/api/core/v1/toleration.go: an empty key or effect stands for all. */
 static bool is_tolerated(const json_t *taint, const json_t *placement)
 {
@@ -372,6 +377,18 @@ static bool is_better(const struct dc_node_needs *needs, const struct candidate 
     return strcmp(a->name, best->name) < 0;
 }
 
+static struct dc_node_rank rank_candidate(const struct dc_view *view,
+                                          const struct dc_node_needs *needs, const json_t *node,
+                                          bool has_agent)
+{
+    const bool responds = has_agent && !dc_agent_is_unreachable(view, dc_name(node));
+
+    if (needs->rank)
+        return needs->rank(needs->arg, node, responds);
+    return (struct dc_node_rank){
+        {dc_node_standing(node, needs->placement), has_agent && !responds}};
+}
+
 static void add_same_key(const json_t *object, struct dc_keys *ret)
 {
     (void)object;
@@ -410,10 +427,7 @@ const char *dc_choose_node(struct dc_view *view, const struct dc_node_needs *nee
         if (!has_agent && !needs->agentless &&
             !(needs->unready && dc_count_agents(&quiet, needs->bundle, next.name, false) > 0))
             continue;
-        if (needs->rank)
-            next.rank = needs->rank(needs->arg, node, has_agent);
-        else
-            next.rank.by[0] = dc_node_standing(node, needs->placement);
+        next.rank = rank_candidate(view, needs, node, has_agent);
         if (is_better(needs, &next, &best) &&
             is_suitable_node(&quiet, needs, next.name, node) &&
             (!needs->attaches || has_slot_or_follow(view, &quiet, needs->driver, next.name)))

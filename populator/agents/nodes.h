@@ -12,6 +12,8 @@ bool dc_node_matters(const json_t *old, const json_t *now);
 bool dc_node_gone(const json_t *node);
 /* There is none, or its kubelet says nothing, or that it is not ready. */
 bool dc_node_down(const json_t *node);
+/* Whether an agent on the node is Ready, but has failed the last check of claims/agent_checks.h. */
+bool dc_agent_is_unreachable(const struct dc_view *view, const char *node);
 
 /* The status of our CDIConfig, a kind that the view must have; NULL: there is none. */
 const json_t *dc_workload_settings(struct dc_view *view);
@@ -57,7 +59,7 @@ struct dc_node_needs {
     const char *after;       /* names behind this one come first; "": in the order of names */
     const char *spread; /* a UID: another order for each, so that all nodes are used; NULL */
     bool unready;       /* an agent that is not ready will do */
-    /* Counts more than the order; NULL: the node's standing does. has_agent: a ready one. */
+    /* Counts more than the order; NULL: the node's standing does. has_agent: one that responds. */
     struct dc_node_rank (*rank)(const void *arg, const json_t *node, bool has_agent);
     const void *arg;
 };

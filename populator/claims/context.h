@@ -6,7 +6,7 @@
  *     Imports       are probed, and their status says what was found: imports.h
  *     Uploads       their status and their token: uploads.h
  *     Populations   what the owner of a claim is told: population.h
- *     agents        fills that nobody waits for; and the end of --release-claims: leftovers.h
+ *     agents        whether they respond, and fills that nobody waits for: agent_checks.h
  *
  * Claims go first. The others are told by them what to write, so that no claim waits for a status.
  */

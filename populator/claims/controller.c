@@ -3,6 +3,7 @@
 #include "claims/controller.h"
 
 #include "base/num.h"
+#include "claims/agent_checks.h"
 #include "claims/bundle_secrets.h"
 #include "claims/fills.h"
 #include "claims/front_binding.h"
@@ -68,6 +69,13 @@ static struct dc_opt *add_options(struct dc_opt *o, void *settings)
         .max = 86400,
         .help = "When an agent's fill has taken this long, start a pod on its node that keeps "
                 "autoscalers from removing the node. 0: never. Default: 30."};
+    *o++ = (struct dc_opt){.name = "agent-check-seconds",
+                           .kind = DC_OPT_U64,
+                           .value = &s->agent_check_s,
+                           .arg = "N",
+                           .max = 86400,
+                           .help = "Interval at which the controller checks that each node "
+                                   "agent responds. 0 disables the checks. Default: 300."};
     return dc_token_services_options(o, &s->agents.token_services);
 }
 
@@ -230,7 +238,7 @@ static const enum dc_kube_kind kinds[] = {DC_KUBE_IMPORT, DC_KUBE_CLONE, DC_KUBE
 static const struct dc_reconciler *const reconcilers[] = {
     &dc_witness_reconciler,       &dc_used_spare_reconciler,    &dc_claim_reconciler,
     &dc_proxy_reconciler,         &dc_upload_reconciler,        &dc_population_reconciler,
-    &dc_import_reconciler,        &dc_orphan_reconciler,        &dc_front_reconciler,
+    &dc_import_reconciler,        &dc_agent_check_reconciler,   &dc_front_reconciler,
     &dc_bundle_reconciler,        &dc_guard_reconciler,         &dc_release_reconciler,
     &dc_import_health_reconciler, &dc_upload_health_reconciler, &dc_released_volume_reconciler,
     &dc_front_binding_reconciler};

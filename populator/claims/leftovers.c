@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/leftovers.c - cancels fills that nobody waits for, and ends a controller that has let go of all claims. */
+/* claims/leftovers.c - ends a controller that has let go of all claims. */
 #include "claims/leftovers.h"
 
 #include <string.h>
@@ -13,72 +13,6 @@
 
 #define LOOK_MS   500u
 #define SETTLE_MS 1000u /* for the last Events */
-
-/* --- Fills that nobody waits for --- */
-
-struct agent {
-    bool asked;
-    uint64_t turn_ms;
-    json_t *orphans; /* ID of the fill -> its generation */
-};
-
-static void reconcile_agent(struct dc_view *view, const json_t *pod, void *state,
-                            struct dc_outcome *out)
-{
-    const struct dc_agent_answer *answer = dc_agent_answer(view);
-    const Decant__V1alpha1__ListFillsResponse *list = dc_get_listed_jobs(view);
-    const struct dc_claims *c = view->context;
-    struct agent *a = state;
-    struct dc_agent_pod agent;
-
-    if (!a->asked &&
-        (!dc_is_agent(view, pod) || !dc_agents_take_turn(c->agents, view, &a->turn_ms, out)))
-        return;
-    out->finished = true;
-    if (!a->asked && dc_agent_pod_ready(pod, &agent))
-        dc_call_list_jobs((struct dc_job_call){c->agents, &agent, out});
-    a->asked = true;
-    if (answer && !list)
-        dc_log_err(DC_LOG_WARN, "control", "an agent did not report its fills", &answer->err,
-                   (const struct dc_field[]){{"node", dc_json_str(pod, "spec.nodeName")},
-                                             {NULL, NULL}});
-    a->orphans = list ? json_object() : NULL;
-    for (size_t i = 0; list && i < list->n_fills; i++) {
-        const char *id = list->fills[i]->fill_id;
-
-        /* Exports have a controller of their own. */
-        if (!dc_get_export_of_job(id) && !dc_view_by_uid(view, DC_KUBE_PVC, id))
-            (void)json_object_set_new(a->orphans, id, json_integer(list->fills[i]->generation));
-    }
-}
-
-static void cancel_orphans(void *context, const json_t *pod, void *state)
-{
-    dc_autojson json_t *orphans = dc_steal(((struct agent *)state)->orphans);
-    const struct dc_claims *c = context;
-    struct dc_agent_pod agent;
-    const char *id;
-    json_t *generation;
-
-    if (!dc_agent_pod_ready(pod, &agent))
-        return;
-    json_object_foreach (orphans, id, generation) {
-        dc_log(DC_LOG_INFO, "control", "cancelling an orphaned fill", {"fill", id},
-               {"node", agent.node});
-        dc_call_cancel_job((struct dc_job_call){c->agents, &agent, NULL}, id,
-                           json_integer_value(generation), false);
-    }
-}
-
-const struct dc_reconciler dc_orphan_reconciler = {
-    .kind = DC_KUBE_POD,
-    .selects = dc_may_be_ready_agent,
-    .state_size = sizeof(struct agent),
-    .reconcile = reconcile_agent,
-    .act = cancel_orphans,
-};
-
-/* --- Before Decant is uninstalled --- */
 
 struct release {
     bool

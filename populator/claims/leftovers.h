@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/leftovers.h - what is left when nobody waits for it: fills on an agent that was away, and all claims when Decant is uninstalled.
- *
- * A claim whose node is gone for good is filled on another one, while what runs on the first may go on unseen. So each agent
- * that becomes ready is asked for its fills, and those whose hidden claim is not there any more are cancelled. An agent
- * that cannot be asked ends them by itself, and forgets them some days later.
+ * claims/leftovers.h - releases all claims when Decant is uninstalled.
  *
  * With --release-claims the controller takes the lead, stops what is being filled and takes our finalizers off
  * (plan/plan_cleanup.c). At its end it keeps the Lease, so that no controller that still runs begins again before it is deleted.
@@ -12,7 +8,7 @@
 #pragma once
 #include "claims/context.h"
 
-extern const struct dc_reconciler dc_orphan_reconciler, dc_release_reconciler;
+extern const struct dc_reconciler dc_release_reconciler;
 
 /* Helm waits 5 minutes for a hook. */
 #define DC_RELEASE_MS 240000u

@@ -388,9 +388,9 @@ static struct dc_node_rank rank_for_fill(const void *arg, const json_t *node, bo
     const char *name = dc_name(node);
     unsigned same = dc_tally_count(c->tally, c->groups.id[OF_SOURCE], name);
 
-    (void)has_agent;
     return (struct dc_node_rank){{
         dc_node_standing(node, c->placement),
+        !has_agent,
         strcmp(name, c->kept) != 0,
         c->downloads >= DOWNLOADS_MAX && (same == 0 || same >= SHARED_FILLS_MAX),
         dc_tally_count(c->tally, c->groups.id[OF_ALL], name),

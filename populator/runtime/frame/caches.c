@@ -52,6 +52,7 @@ struct dc_caches {
     unsigned n_indexes;
     json_t *bundled; /* the UIDs of pods with the label of a bundle, as keys */
     char *gateway_ca;
+    json_t *unreachable_nodes;
     void (*gone_back)(void *arg, const struct dc_err *err);
     void *arg;
 };
@@ -370,6 +371,13 @@ void dc_caches_set_gateway_ca(struct dc_caches *c, const char *ca)
     tell_listeners(&c->kinds[DC_KUBE_SECRET], NULL, NULL);
 }
 
+json_t *dc_caches_unreachable_nodes(struct dc_caches *c)
+{
+    if (!c->unreachable_nodes)
+        c->unreachable_nodes = json_object();
+    return c->unreachable_nodes;
+}
+
 const char *dc_caches_gateway_ca(const struct dc_caches *c)
 {
     return c->gateway_ca;
@@ -508,6 +516,7 @@ void dc_caches_free(struct dc_caches *c)
     json_decref(c->bundled);
     free(c->gateway_ca);
     free(c->marks);
+    json_decref(c->unreachable_nodes);
     free(c);
 }
 

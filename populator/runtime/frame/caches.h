@@ -117,6 +117,9 @@ size_t dc_caches_find(struct dc_caches *caches, const struct dc_lookup *lookup, 
 void dc_caches_set_gateway_ca(struct dc_caches *caches, const char *ca);
 const char *dc_caches_gateway_ca(const struct dc_caches *caches);
 
+/* The keys are the nodes whose agent is Ready but does not respond. Changes wake nobody. */
+json_t *dc_caches_unreachable_nodes(struct dc_caches *caches);
+
 /* All objects in the order of dc_view_all(), as long as none changes. NULL: none is kept. */
 json_t *dc_caches_sorted(const struct dc_caches *caches, enum dc_kube_kind kind);
 void dc_caches_keep_sorted(struct dc_caches *caches, enum dc_kube_kind kind, json_t *objects);
