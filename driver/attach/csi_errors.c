@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* attach/csi_errors.c - what a node plugin's answers mean, as kubelet reads them. */
+#include <errno.h>
 #include <string.h>
 #include <time.h>
 
@@ -142,6 +143,9 @@ int dc_csi_call(struct dc_csi_node *node, const char *method, const ProtobufCMes
         pause = DC_MIN(2 * pause, LAST_PAUSE_MS);
     }
     *ret_outcome = maybe ? DC_CSI_UNCERTAIN : dc_csi_outcome(status);
-    return dc_fail(err, dc_csi_kind(status), 0, "%s of driver %s: %s", method, node->driver,
-                   last.msg);
+    (void)dc_fail(err, dc_csi_kind(status), 0, "%s of driver %s: %s", method, node->driver,
+                  last.msg);
+    if (status == CODE_NOT_FOUND)
+        err->sys = ENOMEDIUM; /* For FillError.volume_missing. */
+    return -1;
 }

@@ -274,6 +274,8 @@ static void delete_hidden_claim(struct dc_action_run *run)
 
     e->last.discards = a->discards;
     e->last.by_pod = a->by_pod;
+    if (a->replaces)
+        dc_entry_note_replacement(e, s->observed.hidden.uid, s->observed.hidden.node);
     (void)dc_text_set(&e->last.refused_by,
                       was_refused ? dc_json_text_or_empty(refused, "spec.storageClassName")
                                   : "");

@@ -71,6 +71,7 @@ static void take_failure(struct dc_fill_findings *f, const Decant__V1alpha1__Fil
     (void)dc_text_set(&f->message, message); /* else it is told without */
     (void)dc_text_set(&f->refused_by, error ? error->refused_by : "");
     f->retryable = error && error->retryable;
+    f->volume_missing = error && error->volume_missing;
     f->at_ms = dc_clock_ms();
 }
 

@@ -4,6 +4,7 @@
  *
  * A message is put together from borrowed parts, and copied to the heap as a whole.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -57,6 +58,9 @@ static bool read_job(struct parts *p)
     if (p->now.phase != FILL(FAILED))
         return true;
     p->error = dc_fill_error_new(&p->now.err);
+    if (p->error)
+        p->error->volume_missing =
+            p->now.err.sys == ENOMEDIUM && p->job->refused_by == p->job->record.driver;
     return p->error && dc_msg_text(&p->error->refused_by, p->job->refused_by, &ignored) == 0;
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
+#include "decant/cleanup.h"
 
 bool dc_text_set(char **text, const char *value)
 {
@@ -101,6 +102,18 @@ unsigned dc_fill_idle(const struct dc_fill_findings *f, const char *hidden_uid,
     return idle + (unsigned)DC_MAX(unseen, (int64_t)0);
 }
 
+static uint64_t hash_failure(const struct dc_fill_findings *f)
+{
+    return dc_hash_text(f->reason) + f->volume_missing;
+}
+
+unsigned dc_fill_count_repeats(const struct dc_fill_findings *f)
+{
+    if (f->state != DC_FILL_FAILED || f->durable_bytes > f->reached)
+        return 0;
+    return hash_failure(f) == f->repeated_failure ? f->repeats + 1 : 1;
+}
+
 void dc_fill_take_checkpoint(struct dc_fill_findings *f, const char *text)
 {
     char *copy;
@@ -131,6 +144,9 @@ void dc_fill_renew(struct dc_fill_findings *f, const char *hidden_uid, int64_t g
     unsigned idle = same ? dc_fill_idle(f, hidden_uid, generation) + failed : 0;
     uint64_t reached = same ? DC_MAX(f->reached, f->durable_bytes) : 0;
     char *checkpoint = same ? f->checkpoint : NULL;
+    const bool seen_from_start = same ? f->seen_from_start : generation == 1;
+    const unsigned repeats = same ? dc_fill_count_repeats(f) : 0;
+    const uint64_t failure = hash_failure(f);
 
     if (same)
         f->checkpoint = NULL;
@@ -139,6 +155,9 @@ void dc_fill_renew(struct dc_fill_findings *f, const char *hidden_uid, int64_t g
     f->generation = generation;
     f->idle = idle;
     f->reached = reached;
+    f->seen_from_start = seen_from_start;
+    f->repeats = repeats;
+    f->repeated_failure = failure;
     (void)snprintf(f->hidden_uid, sizeof f->hidden_uid, "%s", hidden_uid);
 }
 
@@ -164,6 +183,7 @@ void dc_entry_done(struct dc_entry *e)
     json_decref(e->last.others);
     json_decref(e->last.reader);
     json_decref(e->rejected);
+    json_decref(e->replaced);
     free(e->fallback.class);
 }
 
@@ -198,6 +218,7 @@ void dc_entry_rebase(struct dc_entry *e, const json_t *source, const char *retry
     dc_secrets_forget(&e->secrets);
     dc_probe_forget(&e->probe);
     e->restarts = e->rejections = 0;
+    json_decref(dc_steal(e->replaced));
     free(e->fallback.class);
     e->fallback = (struct dc_fallback_findings){0};
 }
@@ -211,4 +232,22 @@ void dc_entry_reject(struct dc_entry *e, const char *node, uint64_t now_ms)
     (void)json_object_set_new(e->rejected, node, json_integer(before + 1));
     e->rejections++;
     e->rejected_ms = now_ms;
+}
+
+void dc_entry_note_replacement(struct dc_entry *e, const char *hidden_uid, const char *node)
+{
+    if (!e->replaced)
+        e->replaced = json_object();
+    (void)dc_json_put(e->replaced, hidden_uid, json_string(node));
+}
+
+bool dc_entry_has_failed_on(const struct dc_entry *e, const char *node)
+{
+    const char *uid;
+    json_t *failed;
+
+    json_object_foreach (e->replaced, uid, failed)
+        if (strcmp(json_string_value(failed), node) == 0)
+            return true;
+    return false;
 }

@@ -76,6 +76,7 @@ bool dc_is_direct(const struct dc_observer *observer, struct dc_view *view, cons
 
 /* Valid as long as the view is. Objects are NULL where there is none. */
 struct dc_observation {
+    const struct dc_entry *entry;
     struct dc_observed observed;
     struct dc_observer *observer;
     const json_t *claim, *hidden, *volume, *source;

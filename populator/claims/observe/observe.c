@@ -618,6 +618,7 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     *ret = (struct dc_observation){.observed = {.now_ms = view->now_ms,
                                                 .jitter = view->jitter,
                                                 .releasing = view->config->release},
+                                   .entry = e,
                                    .observer = observer,
                                    .placement = dc_workload_placement(view)};
     find_objects(view, e, ret);

@@ -264,7 +264,7 @@ static struct dc_node_rank rank_for_volume(const void *arg, const json_t *node, 
         !is_near, /* whatever its taints: the workload has run there */
         !joins,   /* a pod runs only where it reaches all of its volumes */
         dc_node_standing(node, c->s->placement),
-        rejections,
+        rejections + dc_entry_has_failed_on(c->s->entry, name),
         dc_tally_count(tally, c->groups.id[OF_SET], name),
         get_number(c->set_in_zone, get_zone(node)),
         c->needs_agent && !has_agent,
@@ -363,6 +363,7 @@ const char *dc_place_cached(struct dc_view *view, const struct dc_entry *e,
 enum fill_group { OF_SOURCE, OF_ALL };
 
 struct fill_choice {
+    const struct dc_entry *entry;
     const struct dc_node_tally *tally;
     const json_t *placement;
     struct dc_tally_groups groups;
@@ -391,6 +392,7 @@ static struct dc_node_rank rank_for_fill(const void *arg, const json_t *node, bo
     return (struct dc_node_rank){{
         dc_node_standing(node, c->placement),
         !has_agent,
+        dc_entry_has_failed_on(c->entry, name),
         strcmp(name, c->kept) != 0,
         c->downloads >= DOWNLOADS_MAX && (same == 0 || same >= SHARED_FILLS_MAX),
         dc_tally_count(c->tally, c->groups.id[OF_ALL], name),
@@ -402,8 +404,10 @@ const char *dc_place_fill(struct dc_view *view, const struct dc_node_needs *need
 {
     struct dc_observer *all = s->observer;
     const char *uid = s->observed.claim.uid;
-    struct fill_choice choice = {
-        .tally = &all->fills, .placement = s->placement, .groups = get_fill_groups(s)};
+    struct fill_choice choice = {.entry = s->entry,
+                                 .tally = &all->fills,
+                                 .placement = s->placement,
+                                 .groups = get_fill_groups(s)};
     struct dc_node_needs ranked = *needs;
 
     (void)snprintf(choice.kept, sizeof choice.kept, "%s", dc_tally_node(&all->fills, uid));

@@ -19,6 +19,49 @@ static bool is_writer_lost(struct dc_view *view, const struct dc_observed *o)
     return dc_node_gone(node) && strcmp(o->worker.node, o->writer.node) == 0;
 }
 
+static struct dc_node_rank rank_by_failures(const void *arg, const json_t *node, bool has_agent)
+{
+    const struct dc_observation *s = arg;
+    const bool has_failed = strcmp(dc_name(node), s->observed.hidden.node) == 0 ||
+                            dc_entry_has_failed_on(s->entry, dc_name(node));
+
+    return (struct dc_node_rank){
+        {has_failed || !has_agent || dc_node_standing(node, s->placement) != DC_NODE_USABLE}};
+}
+
+static bool has_other_node(struct dc_view *view, const struct dc_observation *s)
+{
+    const struct dc_observed *o = &s->observed;
+    const struct dc_node_needs needs = {.driver = o->class.provisioner,
+                                        .class = s->class,
+                                        .placement = s->placement,
+                                        .bundle = s->bundle,
+                                        .after = "",
+                                        .rank = rank_by_failures,
+                                        .arg = s};
+
+    /* The scheduler would choose the same node again. */
+    if (!s->class || (o->class.wait_for_consumer && o->claim.selected_node[0]))
+        return false;
+    const char *name = dc_choose_node(view, &needs);
+    const json_t *best = dc_view_get(view, DC_KUBE_NODE, NULL, name);
+
+    return best && rank_by_failures(s, best, !dc_agent_is_unreachable(view, name)).by[0] == 0;
+}
+
+static void observe_failures(struct dc_view *view, struct dc_observation *s)
+{
+    const struct dc_fill_findings *f = &s->entry->fill;
+    struct dc_obs_writer *w = &s->observed.writer;
+
+    w->repeats = dc_fill_count_repeats(f);
+    w->replacements = (unsigned)json_object_size(s->entry->replaced);
+    w->volume_missing = f->volume_missing;
+    w->nothing_stored = f->seen_from_start && f->reached == 0 && f->durable_bytes == 0;
+    w->unreachable = dc_agent_is_unreachable(view, w->node);
+    w->has_other_node = has_other_node(view, s);
+}
+
 void dc_observe_writer(struct dc_view *view, struct dc_observation *s)
 {
     const char *recorded = dc_json_annotation(s->hidden, DC_NOTE_WRITER_NODE);
@@ -27,6 +70,9 @@ void dc_observe_writer(struct dc_view *view, struct dc_observation *s)
 
     w->node = recorded ? recorded : o->hidden.node;
     w->lost = w->node[0] && o->hidden.volume_name[0] && is_writer_lost(view, o);
+    if (o->hidden.route.writer == DC_WRITER_AGENT &&
+        (o->fill.state == DC_FILL_FAILED || o->fill.lost > 0))
+        observe_failures(view, s);
     if (!s->worker || !o->worker.current)
         return;
     const enum dc_worker_state state = dc_worker_state_of(s->worker);

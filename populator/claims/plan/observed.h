@@ -190,6 +190,14 @@ struct dc_obs_writer {
     bool unrecorded;  /* A worker pod runs on another node than the recorded one. */
     bool exited;      /* kubelet reports that the worker pod has ended. */
     bool lost;        /* It has left the cluster without confirming that it has stopped. */
+
+    /* The rest is observed only while an agent's fill fails. */
+    unsigned repeats; /* Tries in a row that have failed in the same way without progress. */
+    unsigned replacements; /* Earlier attempts of the PVC that were replaced for that. */
+    bool volume_missing;   /* The CSI driver does not know the volume. */
+    bool nothing_stored;   /* No try has made a byte durable. */
+    bool unreachable;      /* The agent also fails the controller's regular checks. */
+    bool has_other_node;   /* A new attempt could run on a node that has not failed. */
 };
 
 struct dc_observed {

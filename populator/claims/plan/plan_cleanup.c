@@ -12,6 +12,8 @@
 #define STUCK_MS 30000u
 /* How long a claim that is deleted, and so its namespace, waits for a node or a driver. */
 #define HOLD_MS 120000u
+/* With the back-off, this many calls to an agent take about ten minutes. */
+#define UNANSWERED_CALLS 17u
 
 bool plan_drop_worker(const struct dc_observed *o, struct dc_action *a)
 {
@@ -83,11 +85,22 @@ static bool may_be_writing(const struct dc_observed *o)
     return state == DC_FILL_UNKNOWN || state == DC_FILL_RUNNING;
 }
 
+/*
+ * An attached volume is never taken from a node that is up: its device could be given to another
+ * volume while the agent writes to it.
+ */
+bool plan_can_abandon_agent(const struct dc_observed *o)
+{
+    return o->fill.lost >= UNANSWERED_CALLS && o->writer.unreachable &&
+           o->writer.has_other_node && o->hidden.route.storage == DC_STORAGE_PRIVATE &&
+           o->hidden.route.supply != DC_SUPPLY_STATIC && !o->attachment.exists;
+}
+
 bool plan_cancel_fill(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
 
-    if (o->agents.fill_node_gone)
+    if (o->agents.fill_node_gone || plan_can_abandon_agent(o))
         return false; /* Nobody can confirm it, so the volume is never used again. */
     if (!o->agents.on_fill_node) {
         plan_report(a, a->report.phase, DC_EVENT_WARNING, "AgentLost",

@@ -85,7 +85,8 @@ static bool attempt_failed(const struct dc_observed *o, struct dc_action *a)
                     "the upload resumes automatically: %s", f->message);
     else
         plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, f->reason,
-                    "the fill resumes automatically after this error: %s", f->message);
+                    "the fill resumes automatically after this error on node %s: %s",
+                    o->writer.node, f->message);
     plan_add_error(a, f->message, f->cause);
     if (plan_must_wait(o, f->at_ms, dc_plan_backoff_ms(o->idle + 1, o->jitter), a))
         return true;

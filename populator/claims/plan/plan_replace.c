@@ -7,8 +7,18 @@
  * still reach the storage. A lease would not help either, because a paused machine completes its
  * writes when it resumes. So the PVC gets a new volume, and writers need no contact with the
  * controller to go on.
+ *
+ * A fill that keeps failing without progress gets a new volume too, on another node if possible.
+ * Stored data is given up only if the volume or its agent is out of reach, because a new attempt
+ * does not help against an outage of the source or of the whole storage.
  */
 #include "plan/steps.h"
+
+/* With the back-off, these tries take about a minute and about ten minutes. */
+#define FEW_TRIES  8u
+#define MANY_TRIES 17u
+/* If so many new attempts have not helped, the cause is elsewhere. */
+#define REPLACEMENTS_MAX 3u
 
 bool plan_leave_lost_writer(const struct dc_observed *o, struct dc_action *a)
 {
@@ -16,5 +26,50 @@ bool plan_leave_lost_writer(const struct dc_observed *o, struct dc_action *a)
                 "node %s is gone, and has not confirmed that it stopped writing to PV %s. "
                 "Starting over with another volume",
                 o->writer.node, o->hidden.volume_name);
+    return plan_discard(o, a);
+}
+
+static bool can_read_source_again(const struct dc_observed *o)
+{
+    return !o->source.single_request && !plan_same(o->claim.source_kind, "Upload");
+}
+
+/* Returns what is wrong with the node or the volume, or NULL if a new attempt would not help. */
+static const char *find_lasting_fault(const struct dc_observed *o)
+{
+    const struct dc_obs_writer *w = &o->writer;
+    const char *reason = o->fill.reason;
+
+    if (w->volume_missing && w->repeats >= FEW_TRIES)
+        return "the CSI driver cannot find the volume";
+    if (!can_read_source_again(o))
+        return NULL;
+    if (plan_can_abandon_agent(o))
+        return "the agent does not respond";
+    /* A server that answers with an error gives every node the same answer. */
+    if (!w->nothing_stored || o->fill.cause.http_status != 0)
+        return NULL;
+    if (plan_same(reason, dc_err_reason(DC_DEVICE)))
+        return w->repeats >= MANY_TRIES ? "the volume keeps failing" : NULL;
+    if (!w->has_other_node)
+        return NULL;
+    if (plan_same(reason, dc_err_reason(DC_REMOTE)))
+        return w->repeats >= FEW_TRIES ? "the source cannot be reached" : NULL;
+    return w->repeats >= MANY_TRIES ? "every attempt fails" : NULL;
+}
+
+bool plan_replace_failing(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_route *route = &o->hidden.route;
+    const char *fault = find_lasting_fault(o);
+
+    /* With a static PV or a shared directory, a new attempt would get the same storage. */
+    if (!fault || o->writer.replacements >= REPLACEMENTS_MAX ||
+        route->supply == DC_SUPPLY_STATIC || route->storage == DC_STORAGE_SHARED)
+        return false;
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "AttemptReplaced",
+                "starting over with another volume, because %s on node %s: %.400s", fault,
+                o->writer.node, o->fill.message);
+    a->replaces = true;
     return plan_discard(o, a);
 }

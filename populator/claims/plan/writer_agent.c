@@ -252,7 +252,8 @@ bool plan_write_by_agent(const struct dc_observed *o, struct dc_action *a)
 {
     const enum dc_obs_fill_state state = o->fill.state;
 
-    if (plan_replace_agents(o, a) || plan_copy_spoilt(o, a) || fall_back(o, a))
+    if (plan_replace_agents(o, a) || plan_copy_spoilt(o, a) || fall_back(o, a) ||
+        plan_replace_failing(o, a))
         return true;
     if (!plan_set(o->hidden.node) || o->hidden.generation < 1)
         return choose_node(o, a);

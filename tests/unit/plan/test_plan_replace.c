@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/plan/test_plan_replace.c - when a fill that keeps failing gets another volume and node. */
+#include "plan_fixture.h"
+
+static void at_failing(struct dc_observed *o)
+{
+    at_fill(o);
+    o->fill.state = DC_FILL_FAILED;
+    o->fill.reason = "SourceUnreachable";
+    o->fill.message = "no route to host";
+    o->fill.retryable = true;
+    o->writer.repeats = 8;
+    o->writer.nothing_stored = o->writer.has_other_node = true;
+}
+
+static void at_missing(struct dc_observed *o)
+{
+    at_failing(o);
+    o->fill.reason = "DeviceError";
+    o->fill.message = "no such volume";
+    o->writer.volume_missing = true;
+    o->writer.nothing_stored = o->writer.has_other_node = false;
+}
+
+static void at_silent(struct dc_observed *o)
+{
+    at_fill(o);
+    o->hidden.route.storage = DC_STORAGE_PRIVATE;
+    o->fill.lost = 17;
+    o->fill.message = "no route to host";
+    o->fill.at_ms = AT_MS;
+    o->writer.unreachable = o->writer.has_other_node = true;
+}
+
+#define CASES(X)                                                                               \
+    X(source, failing, DELETE_HIDDEN_CLAIM, Pending, "AttemptReplaced", )                      \
+    X(source_early, failing, RECORD_FILL, Filling, "SourceUnreachable", o->writer.repeats = 7) \
+    X(source_with_progress, failing, RECORD_FILL, Filling, "SourceUnreachable",                \
+      o->writer.nothing_stored = false)                                                        \
+    X(source_answers, failing, RECORD_FILL, Filling, "SourceUnreachable",                      \
+      o->fill.cause.http_status = 503)                                                         \
+    X(only_node, failing, RECORD_FILL, Filling, "SourceUnreachable",                           \
+      o->writer.has_other_node = false)                                                        \
+    X(replaced_enough, failing, RECORD_FILL, Filling, "SourceUnreachable",                     \
+      o->writer.replacements = 3)                                                              \
+    X(device, failing, DELETE_HIDDEN_CLAIM, Pending, "AttemptReplaced",                        \
+      o->fill.reason = "DeviceError";                                                          \
+      o->writer.repeats = 17)                                                                  \
+    X(device_early, failing, RECORD_FILL, Filling, "DeviceError",                              \
+      o->fill.reason = "DeviceError";                                                          \
+      o->writer.repeats = 16)                                                                  \
+    X(other, failing, DELETE_HIDDEN_CLAIM, Pending, "AttemptReplaced",                         \
+      o->fill.reason = "Unavailable";                                                          \
+      o->writer.repeats = 17)                                                                  \
+    X(other_early, failing, RECORD_FILL, Filling, "Unavailable",                               \
+      o->fill.reason = "Unavailable";                                                          \
+      o->writer.repeats = 16)                                                                  \
+    X(missing, missing, DELETE_HIDDEN_CLAIM, Pending, "AttemptReplaced", )                     \
+    X(missing_early, missing, RECORD_FILL, Filling, "DeviceError", o->writer.repeats = 7)      \
+    X(missing_static, missing, RECORD_FILL, Filling, "DeviceError",                            \
+      o->hidden.route.supply = DC_SUPPLY_STATIC)                                               \
+    X(missing_shared, missing, RECORD_FILL, Filling, "DeviceError",                            \
+      o->hidden.route.storage = DC_STORAGE_SHARED)                                             \
+    X(silent, silent, DELETE_HIDDEN_CLAIM, Pending, "AttemptReplaced", )                       \
+    X(silent_early, silent, REST, Filling, "AgentUnreachable", o->fill.lost = 16)              \
+    X(silent_passes_checks, silent, REST, Filling, "AgentUnreachable",                         \
+      o->writer.unreachable = false)                                                           \
+    X(all_silent, silent, REST, Filling, "AgentUnreachable", o->writer.has_other_node = false) \
+    X(silent_maybe_shared, silent, REST, Filling, "AgentUnreachable",                          \
+      o->hidden.route.storage = DC_STORAGE_UNKNOWN)                                            \
+    X(silent_static, silent, REST, Filling, "AgentUnreachable",                                \
+      o->hidden.route.supply = DC_SUPPLY_STATIC)                                               \
+    X(silent_attached, silent, REST, Filling, "AgentUnreachable", o->attachment.exists = true) \
+    X(silent_upload, silent, REST, Filling, "AgentUnreachable",                                \
+      o->claim.source_kind = "Upload")                                                         \
+    X(silent_one_time_link, silent, REST, Filling, "AgentUnreachable",                         \
+      o->source.single_request = true)
+
+CASES(PLAN_CHANGE)
+
+static void test_table(void **state)
+{
+    static const struct plan_case cases[] = {CASES(PLAN_ROW)};
+
+    (void)state;
+    plan_table("replace", cases, DC_LEN(cases));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_table)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
