@@ -13,6 +13,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "rpc/fill_error.h"
+#include "rpc/transfer.h"
 
 /*
  * Between agent_upload.c and agent_upload.c: the ring of buffers, and the calls that take them.
@@ -22,8 +23,6 @@
  * What is answered as it should be makes way by itself, on gRPC's thread, and the next one flies from
  * there. Anything else stops the ring until nothing flies, and is for the request's thread to judge.
  */
-
-#define PUT_MS 40000u /* an agent answers sooner, whatever is the matter */
 
 /* The field data of PutUploadRequest, which is sent from where the client's bytes have come to. */
 #define BULK 6u
@@ -172,7 +171,8 @@ static int start_put(struct dc_gw_piece *p, Decant__V1alpha1__PutUploadRequest *
     req->sender = (char *)(uintptr_t)s->id;
     req->total = s->total;
     if (dc_rpc_async_start(dc_gw_agent_client(s->agent), &decant__v1alpha1__uploads__descriptor,
-                           "PutUpload", &req->base, PUT_MS, &events, &call, err) != 0)
+                           "PutUpload", &req->base, DC_RPC_TRANSFER_MS, &events, &call,
+                           err) != 0)
         return -1;
     dc_rpc_async_free(call);
     return 0;

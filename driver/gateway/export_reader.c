@@ -13,11 +13,12 @@
 #include "base/text/json.h"
 #include "base/time/clock.h"
 #include "decant/log.h"
+#include "rpc/transfer.h"
 
 /* What an agent gives at most: each piece costs a call. */
 #define PIECE_BYTES (512u * 1024)
 #define DATA_FIELD  6u /* of ReadExportResponse */
-#define READ_MS     60000u
+#define DESCRIBE_MS 60000u
 /* How long a download waits for an agent that has gone. */
 #define PATIENCE_NS (60 * DC_NS_PER_S)
 #define AGAIN_MS    1000
@@ -116,7 +117,7 @@ static int describe_file(struct dc_gw_export_reader *r, int *ret_status, struct 
 
     fill_request(r, &req);
     if (dc_rpc_call(dc_gw_agent_client(r->agent), &decant__v1alpha1__exports__descriptor,
-                    "ReadExport", &req.base, READ_MS, &reply, NULL, err) != 0) {
+                    "ReadExport", &req.base, DESCRIBE_MS, &reply, NULL, err) != 0) {
         *ret_status = status_of(err);
         return -1;
     }
@@ -191,7 +192,8 @@ static void ask_for(struct dc_gw_export_reader *r, struct dc_gw_export_piece *p)
         req.length = p->length;
     }
     if (dc_rpc_async_start(dc_gw_agent_client(r->agent), &decant__v1alpha1__exports__descriptor,
-                           "ReadExport", &req.base, READ_MS, &events, &call, &err) != 0)
+                           "ReadExport", &req.base, DC_RPC_TRANSFER_MS, &events, &call,
+                           &err) != 0)
         on_done(p, &err);
     dc_rpc_async_free(call);
 }

@@ -13,6 +13,7 @@
 #include "decant/log.h"
 #include "node/agent.h"
 #include "node/clone/clone.h"
+#include "rpc/transfer.h"
 #include "source/push_source.h"
 
 /* The name in the certificates of agents; a worker has one of its own. */
@@ -20,8 +21,6 @@
 
 /* Of what has come and the disk has not taken yet. */
 #define BUFFER_BYTES (2u << 20)
-/* How long one answer is waited for; that bounds how long a cancelled fill takes to end. */
-#define CALL_MS 10000u
 /* How long an agent may be away before this try is given up, and how often it is asked. */
 #define AWAY_NS  (10 * DC_NS_PER_S)
 #define AGAIN_NS (200 * DC_NS_PER_MS)
@@ -32,10 +31,12 @@
 
 typedef Decant__V1alpha1__ReadVolumeResponse response;
 
-/* A call for whatever comes next. Under the source's monitor. */
-struct call_ahead {
+/* A call of ReadVolume. Under the source's monitor. */
+struct read_call {
     struct dc_remote_source *source;
     bool runs;
+    struct dc_rpc_async *rpc;
+    struct dc_err err;
     response *got; /* once it has ended; NULL: nothing */
 };
 
@@ -50,7 +51,7 @@ struct dc_remote_source {
     pthread_t thread;
     _Atomic bool over; /* the engine has ended */
     struct dc_monitor monitor;
-    struct call_ahead ahead[AHEAD];
+    struct read_call ahead[AHEAD];
 };
 
 static void sleep_ns(uint64_t ns)
@@ -62,27 +63,81 @@ static void sleep_ns(uint64_t ns)
 
 /* --- One answer --- */
 
-static Decant__V1alpha1__ReadVolumeRequest begin_request(const struct dc_remote_source *r)
+static void on_answer(void *arg, ProtobufCMessage *msg)
 {
-    Decant__V1alpha1__ReadVolumeRequest req = DECANT__V1ALPHA1__READ_VOLUME_REQUEST__INIT;
-
-    req.fill_id = r->job->record.fill_id;
-    req.generation = r->job->record.generation;
-    return req;
+    ((struct read_call *)arg)->got = (response *)msg;
 }
 
+static void on_call_done(void *arg, const struct dc_err *err)
+{
+    struct read_call *c = arg;
+    struct dc_monitor *monitor = &c->source->monitor;
+
+    if (err->kind != DC_OK && c->got)
+        protobuf_c_message_free_unpacked(&dc_steal(c->got)->base, NULL);
+    dc_monitor_lock(monitor);
+    c->err = *err;
+    c->runs = false;
+    dc_monitor_wake_all(monitor);
+    dc_monitor_unlock(monitor);
+}
+
+/* Does nothing if c is in use. offset NULL: asks for whatever comes next. */
+static void start_call(struct dc_remote_source *r, struct read_call *c, const uint64_t *offset)
+{
+    const struct dc_rpc_events events = {.message = on_answer,
+                                         .done = on_call_done,
+                                         .arg = c,
+                                         .large = DC_READ_VOLUME_DATA,
+                                         .unary = true};
+    Decant__V1alpha1__ReadVolumeRequest req = DECANT__V1ALPHA1__READ_VOLUME_REQUEST__INIT;
+    struct dc_err err = {0};
+
+    dc_monitor_lock(&r->monitor);
+    const bool is_free = !c->runs && !c->got;
+    dc_monitor_unlock(&r->monitor);
+    if (!is_free)
+        return;
+    dc_rpc_async_free(c->rpc);
+    *c = (struct read_call){.source = r, .runs = true};
+    req.fill_id = r->job->record.fill_id;
+    req.generation = r->job->record.generation;
+    req.offset = offset ? *offset : 0;
+    req.follows = !offset;
+    if (dc_rpc_async_start(r->client, &decant__v1alpha1__volumes__descriptor, "ReadVolume",
+                           &req.base, DC_RPC_TRANSFER_MS, &events, &c->rpc, &err) != 0)
+        on_call_done(c, &err);
+}
+
+/* Under the lock. Waits briefly for a call to end, and cancels them all if the fill is cancelled. */
+static void await_calls(struct dc_remote_source *r)
+{
+    if (dc_monitor_wait_until(&r->monitor, dc_clock_ns() + AGAIN_NS))
+        return;
+    dc_monitor_unlock(&r->monitor);
+    for (struct read_call *c = r->ahead; c < r->ahead + AHEAD; c++)
+        if (c->rpc && dc_job_cancelled(r->agent->table, r->job))
+            dc_rpc_async_cancel(c->rpc);
+    dc_monitor_lock(&r->monitor);
+}
+
+/* No other call may be running. */
 static int request_range(struct dc_remote_source *r, uint64_t offset, response **ret,
                          struct dc_err *err)
 {
-    Decant__V1alpha1__ReadVolumeRequest req = begin_request(r);
-    ProtobufCMessage *reply = NULL;
+    struct read_call *c = r->ahead;
 
-    req.offset = offset;
-    if (dc_rpc_call(r->client, &decant__v1alpha1__volumes__descriptor, "ReadVolume", &req.base,
-                    CALL_MS, &reply, NULL, err) != 0)
-        return -1;
-    *ret = (response *)reply;
-    return 0;
+    start_call(r, c, &offset);
+    dc_monitor_lock(&r->monitor);
+    while (c->runs)
+        await_calls(r);
+    dc_monitor_unlock(&r->monitor);
+    *ret = dc_steal(c->got);
+    if (*ret)
+        return 0;
+    *err = c->err;
+    return err->kind == DC_OK ? dc_fail(err, DC_INTERNAL, 0, "ReadVolume returned no data")
+                              : -1;
 }
 
 /* The agent may be about to come back; anything else that it says is its answer. */
@@ -128,53 +183,11 @@ static response *ask_until(struct dc_remote_source *r, uint64_t offset, struct d
 
 /* --- Answers that are asked for ahead. If one fails, the call by offset in its place says why. --- */
 
-static void on_answer(void *arg, ProtobufCMessage *msg)
-{
-    ((struct call_ahead *)arg)->got = (response *)msg;
-}
-
-static void on_call_done(void *arg, const struct dc_err *err)
-{
-    struct call_ahead *c = arg;
-    struct dc_monitor *monitor = &c->source->monitor;
-
-    if (err->kind != DC_OK && c->got)
-        protobuf_c_message_free_unpacked(&dc_steal(c->got)->base, NULL);
-    dc_monitor_lock(monitor);
-    c->runs = false;
-    dc_monitor_wake_all(monitor);
-    dc_monitor_unlock(monitor);
-}
-
-static void ask_ahead(struct dc_remote_source *r, struct call_ahead *c)
-{
-    const struct dc_rpc_events events = {.message = on_answer,
-                                         .done = on_call_done,
-                                         .arg = c,
-                                         .large = DC_READ_VOLUME_DATA,
-                                         .unary = true};
-    Decant__V1alpha1__ReadVolumeRequest req = begin_request(r);
-    struct dc_rpc_async *call = NULL;
-    struct dc_err err = {0};
-
-    dc_monitor_lock(&r->monitor);
-    const bool is_free = !c->runs && !c->got;
-    if (is_free)
-        *c = (struct call_ahead){.source = r, .runs = true};
-    dc_monitor_unlock(&r->monitor);
-    req.follows = true;
-    if (is_free &&
-        dc_rpc_async_start(r->client, &decant__v1alpha1__volumes__descriptor, "ReadVolume",
-                           &req.base, CALL_MS, &events, &call, &err) != 0)
-        on_call_done(c, &err);
-    dc_rpc_async_free(call);
-}
-
 /* Under the lock. */
 static response *find_ahead(struct dc_remote_source *r, uint64_t offset, bool *ret_runs)
 {
     *ret_runs = false;
-    for (struct call_ahead *c = r->ahead; c < r->ahead + AHEAD; c++) {
+    for (struct read_call *c = r->ahead; c < r->ahead + AHEAD; c++) {
         *ret_runs |= c->runs;
         if (!c->runs && c->got && c->got->ready && c->got->offset == offset)
             return dc_steal(c->got);
@@ -186,9 +199,9 @@ static response *find_ahead(struct dc_remote_source *r, uint64_t offset, bool *r
 static void drop_ahead(struct dc_remote_source *r)
 {
     dc_monitor_lock(&r->monitor);
-    for (struct call_ahead *c = r->ahead; c < r->ahead + AHEAD; c++) {
+    for (struct read_call *c = r->ahead; c < r->ahead + AHEAD; c++) {
         while (c->runs)
-            dc_monitor_wait(&r->monitor);
+            await_calls(r);
         if (c->got)
             protobuf_c_message_free_unpacked(&dc_steal(c->got)->base, NULL);
     }
@@ -203,7 +216,7 @@ static response *take_ahead(struct dc_remote_source *r, uint64_t offset)
 
     dc_monitor_lock(&r->monitor);
     while (!(got = find_ahead(r, offset, &runs)) && runs)
-        dc_monitor_wait(&r->monitor);
+        await_calls(r);
     dc_monitor_unlock(&r->monitor);
     if (!got)
         drop_ahead(r);
@@ -263,7 +276,7 @@ static int copy_range(struct dc_remote_source *r, uint64_t offset, struct dc_err
     if (!got)
         return -1;
     for (size_t i = 0; got->can_follow && !got->last && i < AHEAD; i++)
-        ask_ahead(r, &r->ahead[i]);
+        start_call(r, &r->ahead[i], NULL);
     int rc = check_same(r, got, err) == 0 ? put_range(r, offset, got, err) : -1;
     protobuf_c_message_free_unpacked(&got->base, NULL);
     if (rc == 0 || err->kind != DC_PRECONDITION)
@@ -349,6 +362,8 @@ void dc_remote_source_close(struct dc_remote_source *r)
 {
     if (!r)
         return;
+    for (size_t i = 0; i < AHEAD; i++)
+        dc_rpc_async_free(r->ahead[i].rpc);
     dc_rpc_client_free(r->client);
     dc_rpc_identity_free(r->identity);
     dc_monitor_done(&r->monitor);
