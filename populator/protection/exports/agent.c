@@ -17,6 +17,8 @@
 
 /* After so long without an answer, people are told, and a worker pod is replaced: its certificate may be of an authority that is gone. */
 #define SILENT_S 60
+/* After this many failures in a row, the next attempt runs on another node. */
+#define TRIES_PER_NODE 3u
 
 static struct dc_agents *get_agents(const struct dc_view *v)
 {
@@ -45,9 +47,12 @@ void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
     request->claim =
         dc_ex_borrow(dc_claim_text(dc_namespace(x->object), volume->observed.claim, claim));
     request->volume = &message.volume;
-    if (!volume->observed.node[0]) /* it may be another agent */
+    if (!volume->observed.node[0]) { /* it may be another agent */
         volume->memory->released = false;
     out->step = DC_EX_STEP_START;
+        volume->memory->silent_s = 0;
+    }
+    (void)snprintf(volume->memory->node, sizeof volume->memory->node, "%s", volume->plan.node);
     if (volume->memory->released)
         dc_ex_released_start(x->view, &volume->agent, request, START_MS, out);
     else
@@ -73,10 +78,8 @@ static void note_silence(const struct dc_view *v, struct dc_ex_memories *memorie
         m->silent_s = 0;
         dc_ex_note_failure(&m->failure, v,
                            is_lost ? "WorkerUnreachable" : dc_err_reason(err->kind), err->msg);
-    } else if (is_long) {
-        dc_add_event(out, DC_KUBE_WARNING, "AgentUnreachable",
-                     "the decant-node agent does not answer: %s", err->msg);
     }
+    (void)snprintf(m->silence, sizeof m->silence, "%.255s", is_long ? err->msg : "");
 }
 
 bool dc_ex_note_start(const struct dc_view *v, struct dc_ex_memories *memories, bool serves,
@@ -104,6 +107,7 @@ bool dc_ex_note_start(const struct dc_view *v, struct dc_ex_memories *memories, 
     m->served = DC_EX_STARTING;
     m->asked_s = dc_ex_now(v);
     m->silent_s = 0;
+    m->has_stored |= ret->stored_bytes > 0;
     if (ret->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED || !ret->error)
         return true;
     m->served = DC_EX_STOPPED;
@@ -111,6 +115,8 @@ bool dc_ex_note_start(const struct dc_view *v, struct dc_ex_memories *memories, 
     dc_ex_note_failure(&m->failure, v,
                        serves ? ret->error->reason : dc_ex_push_reason(ret->error->reason),
                        ret->error->message);
+    if (m->failure.count % TRIES_PER_NODE == 0 && !m->has_stored)
+        memcpy(m->failed_node, m->node, sizeof m->failed_node);
     return true;
 }
 

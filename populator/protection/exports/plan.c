@@ -152,6 +152,13 @@ static bool keep_attached(const struct dc_ex_observed *o, int64_t poll_s, struct
         p->action = DC_EX_STOP;
         return false;
     }
+    if (o->silence) {
+        dc_ex_plan_report(p, DC_EX_PENDING, "AgentUnreachable",
+                          "the decant-node agent on node %s does not respond: %s", o->node,
+                          o->silence);
+        p->action = DC_EX_START;
+        return false;
+    }
     p->unknown = o->served == DC_EX_UNKNOWN; /* an earlier controller's may be served already */
     p->wake_s = o->asked_s + (readable ? poll_s : ATTACH_S);
     if (p->unknown || o->now_s >= p->wake_s || o->now_s < o->asked_s /* the clock was set */)

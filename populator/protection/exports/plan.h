@@ -59,10 +59,11 @@ struct dc_ex_observed {
     const char *node; /* "": it is attached nowhere */
     int64_t generation;
 
-    const char *agents; /* for advice: what runs them */
-    const char *choice; /* a node whose agent reaches the volume; "": none   */
-    bool agent_ready;   /* that of `node`                                    */
-    bool node_gone;     /* `node` is out of use for good                     */
+    const char *agents;  /* for advice: what runs them */
+    const char *choice;  /* a node whose agent reaches the volume; "": none   */
+    bool agent_ready;    /* that of `node`                                    */
+    bool node_gone;      /* `node` is out of use for good                     */
+    const char *silence; /* Why that agent has long been unreachable, or NULL. */
     struct dc_ex_worker worker;
     enum dc_ex_served served;
     int64_t asked_s; /* when the agent last said so */

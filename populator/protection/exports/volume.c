@@ -118,6 +118,7 @@ static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex
     o->generation = dc_json_int(server, "generation");
     o->served = m->generation == o->generation ? m->served : DC_EX_UNKNOWN;
     o->outdated = m->generation == o->generation && (m->outdated || m->used == o->generation);
+    o->silence = m->silent_s != 0 && m->silence[0] ? m->silence : NULL;
     /* Whoever has begun to read it goes on. */
     if (o->node[0])
         o->worker.wanted = dc_json_str(server, "worker") != NULL;
@@ -135,8 +136,8 @@ static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex
     const struct dc_node_needs needs = {.driver = driver,
                                         .bundle = volume->bundle,
                                         .volume = volume->volume,
-                                        .after = "",
-                                        .spread = volume->id};
+                                        .after = m->failed_node,
+                                        .spread = m->failed_node[0] ? NULL : volume->id};
     o->choice = dc_choose_node(v, &needs);
     /* As for fills: only listed drivers wait for an agent. */
     o->worker.wanted =

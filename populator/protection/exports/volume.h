@@ -20,9 +20,13 @@ struct dc_ex_memory {
     int64_t generation, asked_s;
     int64_t used; /* the generation that a pod has used meanwhile */
     bool outdated;
-    bool refused;     /* its driver does not let agents have it      */
-    bool released;    /* its agent does not know StartExport         */
-    int64_t silent_s; /* since when nobody answers for it; 0: somebody does */
+    bool refused;      /* its driver does not let agents have it      */
+    bool released;     /* its agent does not know StartExport         */
+    int64_t silent_s;  /* since when nobody answers for it; 0: somebody does */
+    char silence[256]; /* The error of the last call, once the silence has lasted long. */
+    char failed_node[DC_LABEL_SIZE]; /* The next attempt prefers another node than this one. */
+    char node[DC_LABEL_SIZE];        /* Of the last attempt. */
+    bool has_stored; /* An attempt has sent data, which only the same node can resume. */
 
     uint64_t size;                    /* READABLE */
     bool tree;                        /* files, no disk */
