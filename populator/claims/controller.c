@@ -21,6 +21,7 @@
 #include "claims/used_spares.h"
 #include "claims/witnesses.h"
 #include "observe/placement.h"
+#include "runtime/frame/states.h"
 #include "runtime/process/runtime.h"
 
 /* --- Options --- */
@@ -225,11 +226,14 @@ static void measure_claims(void *context)
                                 .oldest_ms = queue.oldest_ms,
                                 .agents = dc_count_all_agents(&view, false),
                                 .agents_ready = dc_count_all_agents(&view, true)};
+    size_t states[DC_STATES] = {0};
 
     for (const void *e = NULL; (e = dc_work_next(c->work, c->reconciler, e));) {
         s.claims[dc_population_phase(c, dc_work_key(e))]++;
-        s.stuck += dc_population_is_stuck(c, dc_work_key(e), view.wall_ms);
+        states[dc_population_state(c, dc_work_key(e), view.wall_ms)]++;
     }
+    s.stuck = states[DC_STATE_STUCK];
+    dc_set_state_gauges(c->work, DC_KUBE_PVC, states);
     dc_count_kept_volumes(&view, s.kept_volumes);
     dc_claims_metrics_state(c->metrics, &s);
 }

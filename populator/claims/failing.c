@@ -7,15 +7,7 @@
 
 static bool waits_for_user(const struct dc_report *report)
 {
-    static const char *const reasons[] = {
-        "CloneNotGranted",     "CloneSourceInUse",     "CloneSourceNotBound",
-        "CloneSourceNotFound", "NoStorageClass",       "NoUsableBackup",
-        "SecretNotFound",      "SourceObjectNotFound", "StorageClassNotFound",
-        "UploadRejected",      "WaitForFirstConsumer", "WaitingForQuota",
-        "WaitingForUpload"};
-
-    return report->phase == DC_PHASE_Failed ||
-           dc_texts_have(reasons, DC_LEN(reasons), report->reason);
+    return report->phase == DC_PHASE_Failed || dc_claim_reason_needs_user(report->reason);
 }
 
 void dc_failing_update(struct dc_failing *f, const struct dc_report *report,
@@ -26,9 +18,10 @@ void dc_failing_update(struct dc_failing *f, const struct dc_report *report,
     const uint64_t progress = stored + fill->pulled_bytes;
 
     if (report->phase == DC_PHASE_Succeeded || waits_for_user(report)) {
-        *f = (struct dc_failing){0};
+        *f = (struct dc_failing){.waits_for_user = waits_for_user(report)};
         return;
     }
+    f->waits_for_user = false;
     /* Repeating the work of an earlier attempt is no failure, but it does not reset the clock. */
     if (report->phase > f->furthest || stored > f->most_stored)
         f->since_ms = 0;

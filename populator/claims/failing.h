@@ -6,15 +6,14 @@
  */
 #pragma once
 #include "observe/entry.h"
-
-/* After failing for this long, a PVC counts as stuck. */
-#define DC_STUCK_MS 300000
+#include "runtime/activity.h"
 
 /* Zero-initialise. */
 struct dc_failing {
     int64_t since_ms; /* Wall time of the first failure after the last progress, or 0. */
     bool is_current;  /* The latest report is a failure, or the attempt that follows one. */
     enum dc_phase furthest;
+    bool waits_for_user;
     uint64_t progress, most_stored;
 };
 

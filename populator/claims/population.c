@@ -491,12 +491,17 @@ enum dc_phase dc_population_phase(const struct dc_claims *c, const char *uid)
     return p && !p->ending ? p->phase : DC_PHASE_NONE;
 }
 
-bool dc_population_is_stuck(const struct dc_claims *c, const char *uid, int64_t wall_ms)
+enum dc_state dc_population_state(const struct dc_claims *c, const char *uid, int64_t wall_ms)
 {
     const struct dc_population *p = find_population(c, uid);
 
-    return p && !p->ending && p->failing.is_current &&
-           wall_ms - p->failing.since_ms >= DC_STUCK_MS;
+    if (!p || p->ending || p->phase == DC_PHASE_Succeeded)
+        return DC_STATE_DONE;
+    const struct dc_activity a = {
+        .state = p->failing.waits_for_user ? DC_STATE_WAITING : DC_STATE_PROGRESSING,
+        .failing_ms = p->failing.is_current ? p->failing.since_ms : 0};
+
+    return dc_state_at(&a, wall_ms, DC_STUCK_MS);
 }
 
 bool dc_population_is_written(const struct dc_claims *c, const char *uid)

@@ -10,6 +10,7 @@
  */
 #pragma once
 #include "claims/context.h"
+#include "runtime/activity.h"
 
 extern const struct dc_reconciler dc_population_reconciler;
 
@@ -33,7 +34,7 @@ void dc_population_end(struct dc_claims *c, const char *uid, bool claim_gone);
 /* The phase that was last reported; DC_PHASE_NONE: none was. */
 enum dc_phase dc_population_phase(const struct dc_claims *c, const char *uid);
 /* See claims/failing.h. */
-bool dc_population_is_stuck(const struct dc_claims *c, const char *uid, int64_t wall_ms);
+enum dc_state dc_population_state(const struct dc_claims *c, const char *uid, int64_t wall_ms);
 /* Whether all that was reported has been written. */
 bool dc_population_is_written(const struct dc_claims *c, const char *uid);
 

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(runtime CONVERSION
-    SOURCES condition.c crd_owner.c features.c ignored.c names.c prune_marks.c sidecars.c source_version.c
+    SOURCES activity.c condition.c crd_owner.c features.c ignored.c names.c prune_marks.c sidecars.c source_version.c
         certs/ca.c certs/cert_rotation.c certs/cert_secrets.c certs/certs.c
         containers/due_queue.c containers/key_list.c containers/map.c
         frame/cached_pod.c frame/caches.c frame/health.c frame/kinds.c frame/outcome.c
-        frame/turn.c frame/view.c frame/work.c
+        frame/states.c frame/turn.c frame/view.c frame/work.c
         process/controllers.c process/http.c process/leader.c process/metrics.c
         process/program.c process/runtime.c process/settings.c
         schedule/schedule.c schedule/scheduled_snapshot.c

@@ -220,9 +220,14 @@ json_t *dc_health_add(enum dc_kube_kind kind, const json_t *object, const json_t
     if (verdict.health == CURRENT)
         return dc_steal(whole);
 
-    json_t *condition = dc_condition_make(verdict.health == FAILED ? STALLED : RECONCILING,
-                                          true, verdict.reason, verdict.message,
-                                          dc_json_at(object, "status.conditions"), now);
+    /* The time of Reconciling says how long the current step has lasted: see runtime/activity.h. */
+    const json_t *before = json_object_get(object, "status");
+    const bool continues =
+        verdict.health == FAILED ||
+        dc_json_text_is(find_condition(before, RECONCILING), "reason", verdict.reason);
+    json_t *condition = dc_condition_make(
+        verdict.health == FAILED ? STALLED : RECONCILING, true, verdict.reason, verdict.message,
+        continues ? json_object_get(before, "conditions") : NULL, now);
     (void)json_object_del(condition, "lastHeartbeatTime"); /* only CDI's kinds could store it */
     return dc_json_append(whole, "conditions", condition) ? dc_steal(whole) : NULL;
 }

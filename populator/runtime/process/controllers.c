@@ -13,6 +13,7 @@
 #include "base/text/json.h"
 #include "decant/log.h"
 #include "runtime/crd_owner.h"
+#include "runtime/frame/states.h"
 #include "runtime/frame/work.h"
 
 /* Between two looks at a kind whose coming or change a watch would tell. */
@@ -308,9 +309,15 @@ void dc_controllers_stop(struct dc_controllers *all)
 
 void dc_controllers_measure(struct dc_controllers *all)
 {
-    for (size_t i = 0; i < all->n; i++)
-        if (all->slots[i].state == RUNNING && all->slots[i].controller->measure)
-            all->slots[i].controller->measure(all->slots[i].work->context);
+    for (size_t i = 0; i < all->n; i++) {
+        const struct slot *s = &all->slots[i];
+
+        if (s->state != RUNNING)
+            continue;
+        dc_measure_states(s->work);
+        if (s->controller->measure)
+            s->controller->measure(s->work->context);
+    }
 }
 
 static void report_off(const struct slot *s, struct dc_buf *ret)

@@ -36,6 +36,11 @@ static const struct dc_metric families[DC_RUNTIME_FAMILIES] = {
                                     .help = "1 while a watch is open.",
                                     .kind = DC_METRIC_GAUGE,
                                     .labels = {"resource"}},
+    [DC_RUNTIME_OBJECTS] =
+        {.name = "decant_controller_objects",
+         .help = "Unfinished objects: progressing, waiting for a user, or stuck.",
+         .kind = DC_METRIC_GAUGE,
+         .labels = {"kind", "state"}},
     [DC_RUNTIME_LEADING] = {.name = "decant_controller_leading",
                             .help = "1 while this controller leads, 0 while another one does.",
                             .kind = DC_METRIC_GAUGE},

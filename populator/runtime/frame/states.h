@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+/* runtime/frame/states.h - counts the objects of each kind by their state, for the metrics. */
+#pragma once
+#include "runtime/activity.h"
+#include "runtime/frame/reconciler.h"
+
+/* Sets the gauges of the kinds that the controller reconciles. They are 0 unless it leads. */
+void dc_measure_states(const struct dc_work *work);
+/* For a kind whose state is not in the caches. */
+void dc_set_state_gauges(const struct dc_work *work, enum dc_kube_kind kind,
+                         const size_t counts[DC_STATES]);
