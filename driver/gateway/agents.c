@@ -12,6 +12,7 @@
 #include "base/system/thread.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
+#include "gateway/peer_health.h"
 #include "gateway/resolve.h"
 
 #define AGENT_TLS_NAME "decant-node"
@@ -395,6 +396,7 @@ static int take_answer(struct question *q, const char *upload, struct dc_gw_agen
     int rc = 0;
 
     dc_monitor_lock(&q->monitor);
+    dc_gw_note_call(DC_GW_AGENTS, q->state || q->unheard + q->pending == 0);
     if (q->state) {
         *ret = q->found;
         *ret_state = q->state;

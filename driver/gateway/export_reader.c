@@ -13,6 +13,7 @@
 #include "base/text/json.h"
 #include "base/time/clock.h"
 #include "decant/log.h"
+#include "gateway/peer_health.h"
 #include "rpc/transfer.h"
 
 /* What an agent gives at most: each piece costs a call. */
@@ -118,9 +119,12 @@ static int describe_file(struct dc_gw_export_reader *r, int *ret_status, struct 
     fill_request(r, &req);
     if (dc_rpc_call(dc_gw_agent_client(r->agent), &decant__v1alpha1__exports__descriptor,
                     "ReadExport", &req.base, DESCRIBE_MS, &reply, NULL, err) != 0) {
+        dc_gw_note_call(DC_GW_AGENTS, err->kind != DC_UNAVAILABLE && err->kind != DC_REMOTE &&
+                                          err->kind != DC_TIMEOUT);
         *ret_status = status_of(err);
         return -1;
     }
+    dc_gw_note_call(DC_GW_AGENTS, true);
     const Decant__V1alpha1__ReadExportResponse *got =
         (const Decant__V1alpha1__ReadExportResponse *)reply;
     r->ready = got->ready;

@@ -2,11 +2,13 @@
 /* gateway/metrics.c - what the gateway counts, and its /metrics, /healthz and /readyz. */
 #include "gateway/metrics.h"
 
+#include <inttypes.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "decant/cleanup.h"
+#include "gateway/peer_health.h"
 #include "gateway/resolve.h"
 #include "web/metrics.h"
 #include "web/process.h"
@@ -14,7 +16,7 @@
 
 enum { OK = 200, UNAVAILABLE = 503 };
 
-enum family { REQUESTS, BYTES, SENT, RUNNING, N_FAMILIES };
+enum family { REQUESTS, BYTES, SENT, RUNNING, FAILING, N_FAMILIES };
 
 struct dc_gw_metrics {
     struct dc_metrics *all;
@@ -23,7 +25,7 @@ struct dc_gw_metrics {
     _Atomic uint64_t n_running;
     struct dc_gw_resolver *resolver;
     struct dc_web *web;
-    struct dc_web_route routes[4];
+    struct dc_web_route routes[5];
 };
 
 static const struct dc_metric families[N_FAMILIES] = {
@@ -37,6 +39,10 @@ static const struct dc_metric families[N_FAMILIES] = {
     [SENT] = {.name = "decant_gateway_sent_bytes_total",
               .help = "Bytes of exports that clients have downloaded.",
               .kind = DC_METRIC_COUNTER},
+    [FAILING] = {.name = "decant_gateway_failing_seconds",
+                 .help = "How long all calls to the API server, or to agents, have failed.",
+                 .kind = DC_METRIC_GAUGE,
+                 .labels = {"peer"}},
     [RUNNING] = {.name = "decant_gateway_requests_running",
                  .help = "Requests that are being served.",
                  .kind = DC_METRIC_GAUGE},
@@ -48,8 +54,21 @@ static int write_metrics(void *arg, struct dc_buf *ret, struct dc_err *err)
 
     (void)err;
     dc_series_set(dc_series_of(m->family[RUNNING]), atomic_load(&m->n_running));
+    dc_series_set(dc_series_of(m->family[FAILING], "api"),
+                  dc_gw_get_failing_s(DC_GW_API_SERVER));
+    dc_series_set(dc_series_of(m->family[FAILING], "agents"),
+                  dc_gw_get_failing_s(DC_GW_AGENTS));
     dc_process_metrics_update(&m->process);
     dc_metrics_write(m->all, ret);
+    return OK;
+}
+
+/* For decant doctor. */
+static int answer_failing(void *arg, struct dc_buf *ret, struct dc_err *err)
+{
+    (void)arg, (void)err;
+    dc_buf_addf(ret, "{\"api\":%" PRIu64 ",\"agents\":%" PRIu64 "}\n",
+                dc_gw_get_failing_s(DC_GW_API_SERVER), dc_gw_get_failing_s(DC_GW_AGENTS));
     return OK;
 }
 
@@ -85,6 +104,8 @@ int dc_gw_metrics_new(const char *endpoint, struct dc_gw_resolver *resolver,
                     false},
                    {"/healthz", "200 while it runs", NULL, answer_healthz, m, false},
                    {"/readyz", "200 while it knows an agent", NULL, answer_readyz, m, false},
+                   {"/failing", "seconds for which its calls have failed", "application/json",
+                    answer_failing, m, false},
                    {0}},
     };
     if (dc_program_metrics_new(families, N_FAMILIES, m->family, &m->process, &m->all, err) !=

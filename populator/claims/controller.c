@@ -12,6 +12,7 @@
 #include "claims/hidden_claim.h"
 #include "claims/imports.h"
 #include "claims/leftovers.h"
+#include "claims/outages.h"
 #include "claims/population.h"
 #include "claims/probe.h"
 #include "claims/proxies.h"
@@ -234,6 +235,7 @@ static void measure_claims(void *context)
     }
     s.stuck = states[DC_STATE_STUCK];
     dc_set_state_gauges(c->work, DC_KUBE_PVC, states);
+    dc_count_outages(c, s.outages);
     dc_count_kept_volumes(&view, s.kept_volumes);
     dc_claims_metrics_state(c->metrics, &s);
 }

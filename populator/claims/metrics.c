@@ -25,6 +25,7 @@ enum family {
     SHARED_PODS,
     KEPT_VOLUMES,
     STUCK,
+    PROBLEMS,
     N_FAMILIES,
 };
 
@@ -36,6 +37,10 @@ static const struct dc_metric families[N_FAMILIES] = {
     [STUCK] = {.name = "decant_controller_stuck_claims",
                .help = "PVCs that have been failing for five minutes without progress.",
                .kind = DC_METRIC_GAUGE},
+    [PROBLEMS] = {.name = "decant_controller_problems",
+                  .help = "Faults of the installation, by reason.",
+                  .kind = DC_METRIC_GAUGE,
+                  .labels = {"reason"}},
     [CLAIM_SECONDS] = {.name = "decant_controller_claim_seconds",
                        .help = "From a claim's creation until it has its filled volume.",
                        DC_METRIC_SECONDS(dc_long_bounds)},
@@ -87,6 +92,7 @@ struct dc_claims_metrics {
     struct dc_series *action[DC_ACT_COUNT][2]; /* failed, done */
     struct dc_series *claims[DC_PHASE_COUNT];
     struct dc_series *kept_volumes[DC_KEPT_VOLUME_REASONS];
+    struct dc_series *outages[DC_OUTAGES];
     struct dc_series *retry[DC_CLAIMS_RETRY_COUNT];
     struct dc_series *pulled, *durable, *ready, *delayed, *agents[2], *shared_pods, *stuck;
     struct dc_series *claim_seconds, *fill_seconds, *queue_seconds, *queue_age;
@@ -124,8 +130,17 @@ static void make_series(struct dc_claims_metrics *m, struct dc_family *retried)
         DC_CLAIMS_RETRIES(X)
 #undef X
     };
+    static const char *const outages[DC_OUTAGES] = {
+        [DC_OUTAGE_AGENT] = "agent_unreachable",
+        [DC_OUTAGE_GATEWAY] = "no_gateway",
+        [DC_OUTAGE_NAMESPACE] = "no_volumes_namespace",
+        [DC_OUTAGE_INVALID_CERT] = "certificate_invalid",
+        [DC_OUTAGE_EXPIRING_CERT] = "certificate_expiring",
+    };
 
     make_actions(m);
+    for (unsigned i = 0; i < DC_OUTAGES; i++)
+        m->outages[i] = dc_series_of(m->family[PROBLEMS], outages[i]);
     for (unsigned i = DC_PHASE_NONE + 1; i < DC_PHASE_COUNT; i++)
         m->claims[i] = dc_series_of(m->family[CLAIMS], dc_phase_name((enum dc_phase)i));
     m->claims[DC_PHASE_NONE] = dc_series_of(m->family[CLAIMS], "New");
@@ -237,6 +252,8 @@ void dc_claims_metrics_state(struct dc_claims_metrics *m, const struct dc_claims
         dc_series_set(m->claims[i], state->claims[i]);
     for (unsigned i = 0; i < DC_KEPT_VOLUME_REASONS; i++)
         dc_series_set(m->kept_volumes[i], state->kept_volumes[i]);
+    for (unsigned i = 0; i < DC_OUTAGES; i++)
+        dc_series_set(m->outages[i], state->outages[i]);
     dc_series_set(m->stuck, state->stuck);
     dc_series_set(m->ready, state->ready);
     dc_series_set(m->delayed, state->delayed);

@@ -58,7 +58,17 @@ void dc_claims_metrics_shared_pod(struct dc_claims_metrics *m, size_t claims);
 /* --- As it is just now --- */
 
 #define DC_PHASE_COUNT (DC_PHASE_Failed + 1)
+enum dc_outage {
+    DC_OUTAGE_AGENT,
+    DC_OUTAGE_GATEWAY,
+    DC_OUTAGE_NAMESPACE,
+    DC_OUTAGE_INVALID_CERT,
+    DC_OUTAGE_EXPIRING_CERT,
+    DC_OUTAGES,
+};
+
 struct dc_claims_state {
+    size_t outages[DC_OUTAGES];
     size_t claims[DC_PHASE_COUNT], stuck;
     size_t ready, delayed; /* in the queue */
     uint64_t oldest_ms;    /* how long the first of the ready ones waits */

@@ -10,6 +10,7 @@
 #include "base/system/thread.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
+#include "gateway/peer_health.h"
 #include "gateway/request.h"
 #include "kube/client.h"
 
@@ -107,6 +108,7 @@ static void on_reply(void *arg, const struct dc_kube_reply *reply)
     /* A copy: the one who asked is another thread, and this one is not yet done with its own. */
     a->body = reply->answer == DC_KUBE_DONE ? json_deep_copy(reply->body) : NULL;
     a->answer = reply->answer;
+    dc_gw_note_call(DC_GW_API_SERVER, reply->answer != DC_KUBE_UNKNOWN);
     a->err = reply->err;
     finish_ask(a);
 }

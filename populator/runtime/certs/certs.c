@@ -42,6 +42,8 @@ struct dc_certs {
     char used[64];              /* resourceVersion of what the identity was taken from   */
     char *own_crt, *own_key;    /* what the identity was set to; NULL: nothing yet       */
     char *edge_ca;              /* see dc_certs_edge_ca()                                */
+    /* As last read. until_s 0: not read yet, or not a certificate. */
+    struct dc_cert_facts facts[DC_LEAVES];
     bool settled;
     bool foreign_reported;
 };
@@ -166,10 +168,33 @@ static uint64_t rest_ms(const struct dc_certs *c, int64_t due_in_s)
     return (uint64_t)DC_MIN(DC_MAX(due_in_s, 1), most) * 1000;
 }
 
+static void keep_facts(struct dc_certs *c)
+{
+    for (size_t i = 0; i < DC_LEAVES; i++)
+        if (c->state.leaf[i].owner != DC_OWNER_NOBODY &&
+            !dc_cert_inspect(c->state.leaf[i].pair.crt, NULL, &c->facts[i]))
+            c->facts[i].until_s = 0;
+}
+
+struct dc_cert_counts dc_certs_count(const struct dc_certs *c)
+{
+    const size_t leaves = c->spec.edge_names ? DC_LEAVES : DC_LEAF_EDGE;
+    struct dc_cert_counts n = {0};
+
+    for (const struct dc_cert_facts *f = c->facts; c->settled && f < c->facts + leaves; f++) {
+        if (now_s() < f->from_s || now_s() > f->until_s)
+            n.invalid++;
+        else if (f->until_s - now_s() < (f->until_s - f->from_s) / 6)
+            n.expiring++;
+    }
+    return n;
+}
+
 static void end_round(struct dc_certs *c, uint64_t wait_ms)
 {
     use_own(c);
     keep_edge(c);
+    keep_facts(c);
     dc_rotation_done(&c->state);
     for (size_t i = 0; i < SECRETS; i++) {
         json_decref(c->object[i]);

@@ -52,4 +52,9 @@ bool dc_certs_settled(const struct dc_certs *certs);
 bool dc_certs_own(const struct dc_certs *certs, const char **ret_crt, const char **ret_key);
 /* Who signs decant-upload-tls, PEM; NULL: not we, or it is not there yet. */
 const char *dc_certs_edge_ca(const struct dc_certs *certs);
+/* Expiring ones have less than a sixth of their lifetime left, so their renewal is overdue. */
+struct dc_cert_counts {
+    unsigned invalid, expiring;
+};
+struct dc_cert_counts dc_certs_count(const struct dc_certs *certs);
 void dc_certs_free(struct dc_certs *certs); /* NULL is allowed */
