@@ -41,6 +41,7 @@ decant_room(cli
         proof/start_over.c storage_traits.c
         check_leftovers.c check_rollouts.c missing_kind.c
         support/bundle.c support/redact.c support/tarball.c
+        check_stuck.c observe_stuck.c
     LINK decant_base decant_net decant_catalogue decant_copy decant_recovery decant_kube decant_plan decant_runtime PkgConfig::ARCHIVE)
 decant_program(decant cli SOURCES main.c FOLDER ${CMAKE_INSTALL_BINDIR})
 target_link_libraries(decant PRIVATE confined_child)

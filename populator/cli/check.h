@@ -13,6 +13,7 @@
 #include "base/text/json.h"
 #include "cli/cluster_session.h"
 #include "kube/client.h"
+#include "runtime/activity.h"
 
 /* --- Findings --- */
 
@@ -133,6 +134,9 @@ struct cli_observation {
     json_t *crd_manifests;                     /* cli_crds, as an array */
     struct cli_question crd[DC_KUBE_KINDS];    /* of the kinds that have a manifest */
     struct cli_question part_right[CLI_PARTS]; /* whether the controller may list role_kind */
+    struct cli_question work[DC_ACTIVE_KINDS]; /* The objects of each of dc_active_kinds. */
+    struct cli_question pod_events; /* The controller's events about the pods of agents. */
+    json_t *gateway_failures; /* The name of a gateway's pod -> its page /failing, or null. */
     struct cli_rights rights;
     struct cli_question *right; /* one for each of them                       */
     /* One for each of CLI_PODS, with the page /confinement of the agents that were asked. NULL: the pods are not known. */
@@ -156,6 +160,8 @@ void cli_check_plugins(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_devices(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_claims(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_kept_volumes(const struct cli_observation *s, struct cli_findings *f);
+/* Unreachable agents, failing gateways, and stuck objects other than PVCs. */
+void cli_check_stuck(const struct cli_observation *s, struct cli_findings *f);
 
 /* For a cluster without an installation: reports what an earlier one has left in the way. */
 void cli_check_leftovers(struct cli_session *session, struct cli_findings *f);

@@ -132,6 +132,8 @@ void cli_check_controller(const struct cli_observation *s, struct cli_findings *
 /* Gateways are optional, and one that is ready serves all uploads and downloads. */
 void cli_check_gateways(const struct cli_observation *s, struct cli_findings *f)
 {
+    dc_autojson json_t *urls =
+        cli_option_values(s->object[CLI_DEPLOYMENT].body, "--upload-url");
     const json_t *pod, *unready = NULL;
     size_t i, all = 0, ready = 0;
 
@@ -149,6 +151,10 @@ void cli_check_gateways(const struct cli_observation *s, struct cli_findings *f)
                         "%zu of %zu are ready", ready, all);
     else if (unready)
         cli_report_pod(unready, "gateways", f);
+    else if (s->list[CLI_PODS].answer == DC_KUBE_DONE && json_array_size(urls) > 0)
+        cli_add_finding(f, CLI_WRONG, "gateways", cli_install_advice(s),
+                        "the controller has --upload-url, but no gateway is running, so "
+                        "uploads and downloads fail");
 }
 
 /* --- The agents --- */

@@ -76,6 +76,7 @@ static bool read_bare(const json_t *claim, struct cli_claim *ret)
         return false;
     ret->phase = bound ? "Bound" : "Waiting";
     ret->percent = -1;
+    ret->state = bound ? DC_STATE_DONE : DC_STATE_PROGRESSING;
     ret->node = ret->last_error = "";
     ret->reason = bound ? "" : "NotSeen";
     ret->message = bound ? ""
@@ -111,6 +112,9 @@ bool cli_claim_read(const json_t *claim, const json_t *population, int64_t now_m
     };
     if (!status)
         return claim && read_bare(claim, ret);
+    const struct dc_activity activity = dc_activity_of(population);
+
+    ret->state = dc_state_at(&activity, now_ms, DC_STUCK_MS);
     ret->phase = dc_json_text_or_empty(status, "phase");
     ret->percent = percent_of(dc_json_text_or_empty(status, "progress"));
     ret->done = get_bytes(status, "bytesDone");
@@ -180,13 +184,13 @@ json_t *cli_claim_json(const struct cli_claim *c)
     uint64_t eta_s = 0;
     bool has_eta = cli_claim_eta(c, &eta_s);
 
-    return json_pack("{ss ss ss so sI so so so ss ss ss ss}", "namespace", c->ns, "name",
-                     c->name, "phase", c->phase, "percent",
-                     c->percent >= 0 ? json_real(c->percent) : json_null(), "done",
-                     (json_int_t)c->done, "total", number_or_null(c->total > 0, c->total),
-                     "rate", number_or_null(c->rate > 0 && cli_claim_moves(c), c->rate),
-                     "eta_seconds", number_or_null(has_eta, eta_s), "node", c->node, "reason",
-                     c->reason, "message", c->message, "last_error", c->last_error);
+    return json_pack(
+        "{ss ss ss so sI so so so ss ss ss ss ss}", "namespace", c->ns, "name", c->name,
+        "phase", c->phase, "percent", c->percent >= 0 ? json_real(c->percent) : json_null(),
+        "done", (json_int_t)c->done, "total", number_or_null(c->total > 0, c->total), "rate",
+        number_or_null(c->rate > 0 && cli_claim_moves(c), c->rate), "eta_seconds",
+        number_or_null(has_eta, eta_s), "node", c->node, "reason", c->reason, "message",
+        c->message, "last_error", c->last_error, "state", dc_state_name(c->state));
 }
 
 /* --- Lists --- */

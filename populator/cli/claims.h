@@ -11,6 +11,7 @@
 #include "cli/options.h"
 #include "cli/text.h"
 #include "decant/err.h"
+#include "runtime/activity.h"
 
 /* The age up to which a claim without a report is no sign of trouble. Two seconds are promised. */
 #define CLI_FIRST_REPORT_S 30
@@ -27,6 +28,7 @@ struct cli_claim {
     const char *reason, *message, *last_error;
     int64_t waiting_s; /* since the claim was made, unless it is done; -1: not known  */
     int64_t failing_s; /* since status.failingSince; -1: it is not failing */
+    enum dc_state state;
 };
 
 /* Either may be NULL, not both. False: the claim is none of ours, or is over and done with. */

@@ -10,6 +10,7 @@
 #include "base/time/clock.h"
 #include "cli/check.h"
 #include "cli/locate.h"
+#include "cli/observe_stuck.h"
 #include "cli/proof/proof.h"
 #include "cli/support/bundle.h"
 #include "cli/text.h"
@@ -223,6 +224,7 @@ static void observed_done(struct cli_observation *s)
         cli_question_done(&s->right[i]);
     free(s->right);
     cli_rights_done(&s->rights);
+    cli_observed_stuck_done(s);
 }
 
 /* No answer at all is no finding about Decant. */
@@ -236,6 +238,7 @@ static int observe_cluster(struct cli_session *session, struct cli_observation *
     }
     ask_lists(session, s);
     ask_plugin_pods(session, s);
+    cli_observe_stuck(session, s);
     if (ask_crds(session, s, err) != 0 || ask_parts(session, s, err) != 0 ||
         ask_confinement(session, s, err) != 0 || ask_rights(session, s, err) != 0)
         return -1;
@@ -306,7 +309,7 @@ static void run_checks(const struct cli_observation *s, struct cli_findings *f)
         cli_check_parts,    cli_check_webhooks,    cli_check_gateways, cli_check_agents,
         cli_check_bundles,  cli_check_confinement, cli_check_tls,      cli_check_drivers,
         cli_check_plugins,  cli_check_devices,     cli_check_claims,   cli_check_kept_volumes,
-        cli_check_rollouts,
+        cli_check_rollouts, cli_check_stuck,
     };
 
     for (size_t i = 0; i < DC_LEN(checks); i++)

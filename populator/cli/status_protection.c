@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* cli/status_protection.c - the snapshots, schedules, backups and restores in decant status. */
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "cli/claims.h"
 #include "cli/wait.h"
 #include "kube/object.h"
@@ -38,14 +39,17 @@ static bool add_item(json_t *items, enum dc_kube_kind kind, const json_t *object
 {
     const json_t *condition;
     const char *health = get_health(object, &condition);
+    const struct dc_activity activity = dc_activity_of(object);
+    const enum dc_state state = dc_state_at(&activity, dc_clock_wall_ms(), DC_STUCK_MS);
 
     /* A schedule's row stands for its finished snapshots. */
     if (dc_json_label(object, DC_LABEL_SCHEDULE) && dc_json_bool(object, "status.readyToUse"))
         return true;
     return json_array_append_new(
-               items, json_pack("{ss ss ss ss ss ss ss}", "namespace", dc_namespace(object),
+               items, json_pack("{ss ss ss ss ss ss ss ss}", "namespace", dc_namespace(object),
                                 "name", dc_name(object), "kind", dc_kube_resource(kind)->kind,
-                                "type", get_type(kind, object), "health", health, "reason",
+                                "type", get_type(kind, object), "health", health, "state",
+                                dc_state_name(state), "reason",
                                 dc_json_text_or_empty(condition, "reason"), "message",
                                 dc_json_text_or_empty(condition, "message"))) == 0;
 }
@@ -74,6 +78,16 @@ int cli_list_protection(struct cli_session *s, const char *ns, json_t **ret, str
     return 0;
 }
 
+static const char *describe_health(const json_t *item)
+{
+    if (dc_json_text_is(item, "state", "stuck"))
+        return "Stuck";
+    if (dc_json_text_is(item, "state", "waiting") &&
+        dc_json_text_is(item, "health", "InProgress"))
+        return "Waiting";
+    return dc_json_str(item, "health");
+}
+
 void cli_format_protection(const struct cli_text *how, const json_t *items, struct dc_buf *out)
 {
     static const char *const head[] = {"NAMESPACE", "TYPE", "NAME", "HEALTH", "REASON"};
@@ -87,7 +101,7 @@ void cli_format_protection(const struct cli_text *how, const json_t *items, stru
         (void)json_array_append_new(
             rows, json_pack("[ssssss]", dc_json_str(item, "namespace"),
                             dc_json_str(item, "type"), dc_json_str(item, "name"),
-                            dc_json_str(item, "health"), dc_json_str(item, "reason"),
+                            describe_health(item), dc_json_str(item, "reason"),
                             dc_json_text_is(item, "health", "OK") &&
                                     !dc_json_text_is(item, "type", "backup")
                                 ? ""

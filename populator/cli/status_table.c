@@ -143,7 +143,7 @@ static void write_cells(const struct widths *w, const char *const cells[COLUMNS]
 /* Red, green or yellow. */
 static const char *choose_color(const struct cli_claim *c)
 {
-    if (cli_claim_failed(c))
+    if (cli_claim_failed(c) || c->state == DC_STATE_STUCK)
         return "\033[31m";
     if (cli_claim_done(c))
         return "\033[32m";
@@ -167,6 +167,11 @@ static void write_row(const struct cli_text *how, const struct widths *w,
 /* What it waits for; of one that is being filled what went wrong on the way. */
 static char *note_of(const struct cli_claim *c)
 {
+    char age[CLI_AGE_TEXT];
+
+    if (c->state == DC_STATE_STUCK)
+        return dc_asprintf("stuck for %s: %s: %s", cli_age_text(c->failing_s, age), c->reason,
+                           c->last_error);
     if (cli_claim_waits(c) && c->reason[0])
         return dc_asprintf("%s: %s", c->reason, c->message);
     if (!cli_claim_done(c) && c->last_error[0])

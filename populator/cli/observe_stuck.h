@@ -1,0 +1,8 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/observe_stuck.h - reads what cli_check_stuck() needs. */
+#pragma once
+#include "cli/check.h"
+
+/* Call it after the pods have been listed. */
+void cli_observe_stuck(struct cli_session *session, struct cli_observation *s);
+void cli_observed_stuck_done(struct cli_observation *s);
