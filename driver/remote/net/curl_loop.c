@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* net/curl_loop.c - sockets and timers of a curl multi handle, driven by the loop. */
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/epoll.h>
+#include <sys/socket.h>
 
 #include "base/num.h"
 #include "decant/cleanup.h"
@@ -10,12 +13,43 @@
 /* One socket of curl's, from its first interest until CURL_POLL_REMOVE. */
 struct http_socket {
     struct dc_loop_fd w;
+    struct http_socket *next;
     struct dc_http *http;
 };
 
 void http_enter(struct dc_http *http)
 {
     http->busy++;
+}
+
+/* Applies only to sockets with dead_peer_s, whose peer has been silent for that long. */
+static void shut_down_if_silent(int fd)
+{
+    struct tcp_info tcp;
+    unsigned limit_ms;
+
+    if (getsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms,
+                   &(socklen_t){sizeof limit_ms}) == 0 &&
+        limit_ms > 0 &&
+        getsockopt(fd, IPPROTO_TCP, TCP_INFO, &tcp, &(socklen_t){sizeof tcp}) == 0 &&
+        tcp.tcpi_last_data_recv >= limit_ms &&
+        tcp.tcpi_last_data_sent < tcp.tcpi_last_data_recv)
+        (void)shutdown(fd, SHUT_RDWR);
+}
+
+/*
+ * A load balancer keeps acknowledging data for a server that has died, and curl keeps an HTTP/2
+ * connection after a timeout. It reports the socket only if no other request uses it.
+ */
+static void drop_silent_connections(const struct dc_http *http, CURL *timed_out)
+{
+    curl_socket_t idle = CURL_SOCKET_BAD;
+
+    if (curl_easy_getinfo(timed_out, CURLINFO_ACTIVESOCKET, &idle) == CURLE_OK &&
+        idle != CURL_SOCKET_BAD)
+        shut_down_if_silent(idle);
+    for (const struct http_socket *s = http->sockets; s; s = s->next)
+        shut_down_if_silent(s->w.fd);
 }
 
 /* Only where the loop called us: a user's own call never runs another request's done(). */
@@ -25,8 +59,11 @@ static void http_collect(struct dc_http *http)
     int left;
 
     while ((msg = curl_multi_info_read(http->multi, &left)) != NULL) {
-        if (msg->msg == CURLMSG_DONE)
-            http_transfer_ended(msg->easy_handle, msg->data.result);
+        if (msg->msg != CURLMSG_DONE)
+            continue;
+        if (msg->data.result == CURLE_OPERATION_TIMEDOUT)
+            drop_silent_connections(http, msg->easy_handle);
+        http_transfer_ended(msg->easy_handle, msg->data.result);
     }
 }
 
@@ -129,9 +166,22 @@ static int socket_watch(struct dc_http *http, curl_socket_t fd, int what, struct
         .w = {.ready = socket_ready, .fd = fd, .events = socket_events(what)}, .http = http};
     if (dc_loop_fd_add(http->loop, &made->w, &err) != 0)
         return -1;
+    made->next = http->sockets;
+    http->sockets = made;
     (void)curl_multi_assign(http->multi, fd,
                             dc_steal(made)); /* fails for unknown sockets only */
     return 0;
+}
+
+static void socket_free(struct http_socket *s)
+{
+    struct http_socket **at = &s->http->sockets;
+
+    while (*at != s)
+        at = &(*at)->next;
+    *at = s->next;
+    dc_loop_fd_remove(s->http->loop, &s->w);
+    free(s);
 }
 
 /* curl's word on what it waits for. */
@@ -143,8 +193,7 @@ static int on_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *so
     (void)easy;
     if (what == CURL_POLL_REMOVE) {
         if (s)
-            dc_loop_fd_remove(http->loop, &s->w);
-        free(s);
+            socket_free(s);
         return 0;
     }
     if (socket_watch(http, fd, what, s) == 0)

@@ -56,6 +56,7 @@ struct dc_http {
     struct dc_loop_timer timer; /* curl's                                    */
     struct dc_loop_timer defer; /* resumes that were asked for: next turn    */
     struct dc_http_req *first, *last;
+    struct http_socket *sockets;    /* those that the loop watches */
     struct dc_addresses *addresses; /* NULL: all are allowed                     */
     struct dc_proxies proxies; /* of a source, or of the environment once one is asked for */
     bool proxies_read;
@@ -145,10 +146,9 @@ struct dc_http_req {
     bool own_trust;    /* it brings its CAs, or verifies nothing                    */
     bool shares_trust; /* its CAs are those of http->trust */
     bool proxied;      /* proxies of the environment hold                           */
-    /* Of this hop: the proxy that it goes through; NULL: none. */
-    const struct dc_proxy *proxy;
-    bool to_service; /* `way` leads to the Service that the host may stand for */
-    bool looking;    /* for now only the host's addresses are wanted, no connection */
+    const struct dc_proxy *proxy; /* of this hop; NULL: none */
+    bool to_service;              /* `way` leads to the Service that the host may stand for */
+    bool looking; /* for now only the host's addresses are wanted, no connection */
     long connect_timeout_ms;
     char *first;   /* the url that was asked for, when its mirror is to be kept; else NULL */
     bool mirrored; /* it began at a mirror that was kept                                 */
