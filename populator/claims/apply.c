@@ -19,6 +19,7 @@
 #include "observe/evidence.h"
 #include "observe/fallback.h"
 #include "observe/proxy_claim.h"
+#include "observe/writer.h"
 
 /* Volumes that are lost more seldom than this are no series of losses, and the next one is made at once. */
 #define CALM_MS 600000u
@@ -151,6 +152,20 @@ static const char *find_kept_sum(const struct dc_action_run *run)
     return own ? own : dc_observation_content_sum(run->s);
 }
 
+static int make_fill_patch(const struct dc_action_run *run, json_t **ret, struct dc_err *err)
+{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch empty = dc_kube_patch();
+
+    if (dc_hidden_claim_record_fill(run->s->hidden, run->action, run->s->bundle,
+                                    run->entry->fill.starts_over, ret, err) != 0)
+        return -1;
+    if (run->s->observed.writer.nothing_stored)
+        dc_kube_patch_add(&empty, json_sprintf("%" PRId64, run->action->generation), "metadata",
+                          "annotations", DC_NOTE_EMPTY_BEFORE);
+    (void)json_array_extend(*ret, empty.ops); /* Without it, the volume counts as written. */
+    return 0;
+}
+
 static int make_hidden_patch(const struct dc_action_run *run, json_t **ret, struct dc_err *err)
 {
     const struct dc_action *a = run->action;
@@ -158,7 +173,7 @@ static int make_hidden_patch(const struct dc_action_run *run, json_t **ret, stru
     struct dc_fill_findings *f = &run->entry->fill;
 
     if (a->kind == DC_ACT_RECORD_FILL)
-        return dc_hidden_claim_record_fill(hidden, a, run->s->bundle, f->starts_over, ret, err);
+        return make_fill_patch(run, ret, err);
     if (a->kind == DC_ACT_RECORD_WRITER)
         return dc_hidden_claim_record_writer(hidden, a->node, ret, err);
     if (a->kind == DC_ACT_RECORD_DONE) {

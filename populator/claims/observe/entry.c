@@ -144,7 +144,6 @@ void dc_fill_renew(struct dc_fill_findings *f, const char *hidden_uid, int64_t g
     unsigned idle = same ? dc_fill_idle(f, hidden_uid, generation) + failed : 0;
     uint64_t reached = same ? DC_MAX(f->reached, f->durable_bytes) : 0;
     char *checkpoint = same ? f->checkpoint : NULL;
-    const bool seen_from_start = same ? f->seen_from_start : generation == 1;
     const unsigned repeats = same ? dc_fill_count_repeats(f) : 0;
     const uint64_t failure = hash_failure(f);
 
@@ -155,7 +154,6 @@ void dc_fill_renew(struct dc_fill_findings *f, const char *hidden_uid, int64_t g
     f->generation = generation;
     f->idle = idle;
     f->reached = reached;
-    f->seen_from_start = seen_from_start;
     f->repeats = repeats;
     f->repeated_failure = failure;
     (void)snprintf(f->hidden_uid, sizeof f->hidden_uid, "%s", hidden_uid);

@@ -49,6 +49,18 @@ static bool has_other_node(struct dc_view *view, const struct dc_observation *s)
     return best && rank_by_failures(s, best, !dc_agent_is_unreachable(view, name)).by[0] == 0;
 }
 
+/* A try that fails early, or an agent that has restarted, does not report what was stored before. */
+static bool is_nothing_stored(const struct dc_observation *s)
+{
+    const struct dc_observed *o = &s->observed;
+    const char *empty_before = dc_json_annotation(s->hidden, DC_NOTE_EMPTY_BEFORE);
+
+    return o->fill.state == DC_FILL_FAILED && !o->fill.restarted &&
+           o->fill.durable_bytes == 0 && o->fill.use == DC_USE_WRITES &&
+           strcmp(empty_before ? empty_before : "1",
+                  dc_text(dc_json_annotation(s->hidden, DC_NOTE_GENERATION))) == 0;
+}
+
 static void observe_failures(struct dc_view *view, struct dc_observation *s)
 {
     const struct dc_fill_findings *f = &s->entry->fill;
@@ -57,7 +69,7 @@ static void observe_failures(struct dc_view *view, struct dc_observation *s)
     w->repeats = dc_fill_count_repeats(f);
     w->replacements = (unsigned)json_object_size(s->entry->replaced);
     w->volume_missing = f->volume_missing;
-    w->nothing_stored = f->seen_from_start && f->reached == 0 && f->durable_bytes == 0;
+    w->nothing_stored = is_nothing_stored(s);
     w->unreachable = dc_agent_is_unreachable(view, w->node);
     w->has_other_node = has_other_node(view, s);
 }

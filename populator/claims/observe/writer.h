@@ -9,6 +9,8 @@
  * Kubernetes removes the pods of a lost node while they run.
  */
 #define DC_NOTE_WRITER_NODE DC_PREFIX "writer-node"
+/* On the temporary PVC: a generation before which no try has stored any data. */
+#define DC_NOTE_EMPTY_BEFORE DC_PREFIX "empty-before"
 
 /* Call it after the worker pod and the fill have been observed. */
 void dc_observe_writer(struct dc_view *view, struct dc_observation *s);
