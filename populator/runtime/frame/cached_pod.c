@@ -186,7 +186,7 @@ static void copy_mark(struct reading *r, json_t *pod, const char *list, const ch
                 dc_span_member(r->metadata, list), key);
 }
 
-static void add_own_agent(struct reading *r, json_t *pod)
+static void add_own_server(struct reading *r, json_t *pod)
 {
     const struct dc_span containers = dc_span_member(r->spec, "containers");
 
@@ -237,6 +237,13 @@ static bool is_worker(struct dc_span labels)
            dc_span_member(labels, DC_LABEL_EXPORT_UID).at;
 }
 
+static bool is_agent_or_gateway(struct dc_span labels)
+{
+    const struct dc_span name = dc_span_member(labels, "app.kubernetes.io/name");
+
+    return dc_span_is(name, "decant-node") || dc_span_is(name, "decant-gateway");
+}
+
 int dc_read_pod(const void *arg, struct dc_span text, json_t **ret, struct dc_err *err)
 {
     const struct dc_runtime_config *config = arg;
@@ -258,8 +265,8 @@ int dc_read_pod(const void *arg, struct dc_span text, json_t **ret, struct dc_er
     } else if (is_ours || is_bundled || !volumes || json_object_size(volumes) > 0) {
         r.status = dc_span_member(text, "status");
         pod = read_outline(&r);
-        if (dc_span_is(dc_span_member(labels, "app.kubernetes.io/name"), "decant-node"))
-            add_own_agent(&r, pod);
+        if (is_agent_or_gateway(labels))
+            add_own_server(&r, pod);
         if (is_bundled)
             add_bundled_agent(&r, pod);
     }
