@@ -32,6 +32,7 @@ enum family {
     WAITING,
     FILLS_MAX,
     CONNECTIONS,
+    PULLING,
     MEMORY_HELD,
     MEMORY_BUDGET,
     CSI_SECONDS,
@@ -69,6 +70,9 @@ static const struct dc_metric families[N_FAMILIES] = {
     [FILLS_MAX] = {.name = "decant_node_fills_max",
                    .help = "Fills that may run at once.",
                    .kind = DC_METRIC_GAUGE},
+    [PULLING] = {.name = "decant_node_pulling_fills",
+                 .help = "Fills in the phase writing that read their source themselves.",
+                 .kind = DC_METRIC_GAUGE},
     [CONNECTIONS] = {.name = "decant_node_connections",
                      .help = "Connections over which running fills read their sources.",
                      .kind = DC_METRIC_GAUGE},
@@ -323,12 +327,13 @@ static bool lock_table_soon(struct dc_table *t)
 int dc_node_metrics_write(struct dc_node_metrics *m, struct dc_table *t, struct dc_buf *out,
                           struct dc_err *err)
 {
-    uint64_t n[N_PHASES] = {0}, connections = 0;
+    uint64_t n[N_PHASES] = {0}, connections = 0, pulling = 0;
 
     if (!lock_table_soon(t))
         return dc_fail(err, DC_TIMEOUT, 0, "the table of fills does not answer");
     for (const struct dc_job *job = t->jobs; job; job = job->next) {
         n[phase_of(job)]++;
+        pulling += phase_of(job) == P_WRITING && job->kind == DC_JOB_FILL && !job->upload;
         connections += phase_of(job) == P_WRITING ? job->status.progress.connections : 0;
     }
     const uint64_t max = t->running_max, held = t->memory.held, budget = t->memory.bytes;
@@ -339,6 +344,7 @@ int dc_node_metrics_write(struct dc_node_metrics *m, struct dc_table *t, struct 
     dc_series_set(m->waiting, n[P_WAITING]);
     dc_series_set(m->fills_max, max);
     dc_series_set(dc_series_of(m->family[CONNECTIONS]), connections);
+    dc_series_set(dc_series_of(m->family[PULLING]), pulling);
     dc_series_set(dc_series_of(m->family[MEMORY_HELD]), held);
     dc_series_set(dc_series_of(m->family[MEMORY_BUDGET]), budget);
     dc_process_metrics_update(&m->process);
