@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Alerts, each with what to do; more in deploy/docs/tasks/troubleshooting.md. tests/package/alerts.yaml tests
+# Alerts, each with what to do; more in deploy/docs/reference/alerts.md. tests/package/alerts.yaml tests
 # them. They do not depend on the names of pods.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
@@ -16,6 +16,7 @@ spec:
           for: 2m
           labels: {severity: critical}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantnobodyleads
             summary: No controller leads, so no claim is filled
             description: >-
               No decant-controller has held the Lease for two minutes. Check the pods and their logs
@@ -26,6 +27,7 @@ spec:
           for: 5m
           labels: {severity: warning}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantclaimsfailed
             summary: '{{ $value }} claims have failed'
             description: >-
               Somebody has to change them or their sources. kubectl get populations -A shows which;
@@ -35,15 +37,74 @@ spec:
           for: 5m
           labels: {severity: warning}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantclaimsstuck
             summary: '{{ $value }} PVCs keep failing without progress'
             description: >-
               Run kubectl decant doctor to list them with their errors. See "A PVC is stuck" in
               deploy/docs/tasks/troubleshooting.md.
+        - alert: DecantObjectsStuck
+          expr: >-
+            max by (kind) (avg_over_time(decant_controller_objects{state="stuck",kind!="PersistentVolumeClaim"}[3m])) > 0.3
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantobjectsstuck
+            summary: 'Objects of the kind {{ $labels.kind }} keep failing'
+            description: Run kubectl decant doctor to list them with their errors.
+        - alert: DecantAgentsUnreachable
+          expr: max(decant_controller_problems{reason="agent_unreachable"}) > 0
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantagentsunreachable
+            summary: 'The controller cannot reach the agents on {{ $value }} nodes'
+            description: Their pods are Ready. Run kubectl decant doctor to see the nodes and the errors.
+        - alert: DecantGatewayDown
+          expr: max(decant_controller_problems{reason="no_gateway"}) > 0
+          for: 5m
+          labels: {severity: critical}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantgatewaydown
+            summary: No gateway is ready
+            description: Uploads and downloads fail. Check the decant-gateway Deployment.
+        - alert: DecantGatewayFailing
+          expr: max by (pod, peer) (decant_gateway_failing_seconds) > 60
+          for: 5m
+          labels: {severity: critical}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantgatewayfailing
+            summary: 'All calls from {{ $labels.pod }} to the {{ $labels.peer }} fail'
+            description: Uploads and downloads through this gateway fail. Check its log and its network.
+        - alert: DecantNamespaceMissing
+          expr: max(decant_controller_problems{reason="no_volumes_namespace"}) > 0
+          for: 2m
+          labels: {severity: critical}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantnamespacemissing
+            summary: The volumes namespace is missing or being deleted
+            description: No PVC can be populated. Install Decant again to recreate the namespace.
+        - alert: DecantCertificateInvalid
+          expr: max(decant_controller_problems{reason="certificate_invalid"}) > 0
+          for: 5m
+          labels: {severity: critical}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantcertificateinvalid
+            summary: '{{ $value }} certificates are missing, expired or not valid yet'
+            description: Run kubectl decant doctor to see which Secrets are affected.
+        - alert: DecantCertificateExpiring
+          expr: max(decant_controller_problems{reason="certificate_expiring"}) > 0
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantcertificateexpiring
+            summary: '{{ $value }} certificates are overdue for renewal'
+            description: Run kubectl decant doctor to see when they expire.
         - alert: DecantSnapshotsNotStored
           expr: max(decant_controller_export_schedules{state="failing"}) > 0
           for: 30m
           labels: {severity: warning}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantsnapshotsnotstored
             summary: 'Snapshots of {{ $value }} schedules cannot be stored in their bucket'
             description: >-
               kubectl get volumeexports -A shows which, and the events on them say why. See "Check it" in
@@ -54,6 +115,7 @@ spec:
           for: 10m
           labels: {severity: critical}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackupoverdue
             summary: 'The backup of {{ $labels.namespace }}/{{ $labels.name }} is overdue by {{ $value | humanizeDuration }}'
             description: >-
               No complete backup has reached the bucket in time. kubectl describe volumeexport {{ $labels.name }} -n
@@ -62,6 +124,7 @@ spec:
           expr: max by (namespace, name) (decant_backup_damaged) > 0
           labels: {severity: critical}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackupdamaged
             summary: '{{ $value }} backups of {{ $labels.namespace }}/{{ $labels.name }} cannot be restored'
             description: >-
               Objects are missing from the bucket, or a drill has found damage. kubectl describe volumeexport
@@ -71,6 +134,7 @@ spec:
           expr: max by (namespace, name) (decant_backup_lost) > 0
           labels: {severity: critical}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackuplost
             summary: '{{ $value }} backups of {{ $labels.namespace }}/{{ $labels.name }} have vanished from the bucket'
             description: >-
               Look for a lifecycle rule or another writer. kubectl describe volumeexport {{ $labels.name }} -n
@@ -79,6 +143,7 @@ spec:
           expr: max by (namespace, name) (decant_backup_unreadable) > 0
           labels: {severity: critical}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantbackupunreadable
             summary: '{{ $value }} backups of {{ $labels.namespace }}/{{ $labels.name }} cannot be opened'
             description: >-
               The key in the Secret was replaced, or the store refuses to hand the backups out. kubectl describe
@@ -89,6 +154,7 @@ spec:
           for: 10m
           labels: {severity: warning}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantdrilloverdue
             summary: 'The drill of {{ $labels.namespace }}/{{ $labels.name }} is overdue by {{ $value | humanizeDuration }}'
             description: >-
               No drill has restored its backups in time. kubectl describe volumeexport {{ $labels.name }} -n
@@ -100,6 +166,7 @@ spec:
           for: 10m
           labels: {severity: warning}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantsnapshotoverdue
             summary: 'The snapshot of {{ $labels.namespace }}/{{ $labels.name }} is overdue by {{ $value | humanizeDuration }}'
             description: >-
               The schedule has taken no complete snapshot in time. kubectl describe workloadsnapshot {{ $labels.name }} -n
@@ -109,6 +176,7 @@ spec:
           for: 5m
           labels: {severity: warning}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantcontrollerbehind
             summary: The controller is too slow
             description: >-
               A claim has waited {{ $value | humanizeDuration }} to be processed. The API server may
@@ -118,6 +186,7 @@ spec:
           for: 5m
           labels: {severity: critical}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantrightmissing
             summary: 'The controller lacks the permission to {{ $labels.verb }} {{ $labels.resource }}'
             description: Apply the roles of the installed version (kubectl apply -k deploy/rbac).
         - alert: DecantAgentsMissing
@@ -125,6 +194,7 @@ spec:
           for: 10m
           labels: {severity: warning}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantagentsmissing
             summary: '{{ $value }} agents are not ready'
             description: >-
               Volumes on their nodes are not filled. kubectl -n decant-system get pods -l
@@ -134,15 +204,17 @@ spec:
             sum by (node, reason) (increase(decant_node_fills_total{result="failed"}[15m])) > 2
           labels: {severity: warning}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantfillsfail
             summary: 'Fills fail on {{ $labels.node }}: {{ $labels.reason }}'
             description: The agent's log has a line for each, with the claim (msg="fill failed").
         - alert: DecantFillsStuck
           expr: >-
-            sum by (node) (decant_node_fills{phase="writing"}) > 0
+            sum by (node) (decant_node_pulling_fills) > 0
             and sum by (node) (rate(decant_node_bytes_total{kind="durable"}[10m])) == 0
           for: 10m
           labels: {severity: warning}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantfillsstuck
             summary: 'Fills make no progress on {{ $labels.node }}'
             description: >-
               A volume is being filled, and no byte has been written for ten minutes: the source or the
@@ -154,12 +226,14 @@ spec:
           for: 5m
           labels: {severity: warning}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantdriverslow
             summary: 'The CSI driver takes {{ $value | humanizeDuration }} for {{ $labels.method }} on {{ $labels.node }}'
             description: Check the log of the CSI driver's node plugin on that node.
         - alert: DecantNodeFull
           expr: min_over_time(decant_node_waiting_fills[15m]) > 0
           labels: {severity: info}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantnodefull
             summary: 'Fills wait on {{ $labels.node }}'
             description: >-
               {{ $value }} fills have waited for a quarter of an hour. Raise --fills and the memory limit
@@ -169,6 +243,7 @@ spec:
           for: 1h
           labels: {severity: warning}
           annotations:
+            runbook_url: deploy/docs/reference/alerts.md#decantimageoutdated
             summary: 'The golden image of {{ $labels.ns }}/{{ $labels.cron_name }} is outdated'
             description: >-
               For an hour, new disks have been clones of an old version, or there is none. kubectl decant images -n

@@ -14,13 +14,31 @@ tests:
       - {series: 'decant_controller_api_requests_total{verb="GET",resource="pods",code="200"}', values: '0+5x60'}
       - {series: 'decant_controller_agents{state="not_ready"}', values: '0x60'}
       - {series: 'decant_node_fills_total{node="n",result="succeeded",reason="OK"}', values: '0+1x60'}
-      - {series: 'decant_node_fills{node="n",phase="writing"}', values: '1x60'}
+      - {series: 'decant_node_pulling_fills{node="n"}', values: '1x60'}
       - {series: 'decant_node_bytes_total{node="n",kind="durable"}', values: '0+1000x60'}
       - {series: 'decant_node_csi_call_seconds_bucket{node="n",method="NodeStageVolume",le="1"}', values: '0+1x60'}
       - {series: 'decant_node_csi_call_seconds_bucket{node="n",method="NodeStageVolume",le="+Inf"}', values: '0+1x60'}
       - {series: 'decant_node_waiting_fills{node="n"}', values: '0 1 0x58'}
       - {series: 'kubevirt_cdi_dataimportcron_outdated{ns="os",cron_name="debian",pending="false"}', values: '0x5 1x30 0x25'}
+      - {series: 'decant_controller_objects{kind="VolumeExport",state="stuck"}', values: '0x48 1 0x10'}
+      - {series: 'decant_controller_problems{reason="agent_unreachable"}', values: '0x48 1 0x10'}
+      - {series: 'decant_controller_problems{reason="no_gateway"}', values: '0x48 1 0x10'}
+      - {series: 'decant_controller_problems{reason="no_volumes_namespace"}', values: '0x48 1 0x10'}
+      - {series: 'decant_controller_problems{reason="certificate_invalid"}', values: '0x48 1 0x10'}
+      - {series: 'decant_controller_problems{reason="certificate_expiring"}', values: '0x48 1 0x10'}
+      - {series: 'decant_controller_objects{kind="Upload",state="waiting"}', values: '1x60'}
+      - {series: 'decant_gateway_failing_seconds{pod="g",peer="api"}', values: '8x60'}
+      - {series: 'decant_node_fills{node="awaits-upload",phase="writing"}', values: '1x60'}
+      - {series: 'decant_node_pulling_fills{node="awaits-upload"}', values: '0x60'}
+      - {series: 'decant_node_bytes_total{node="awaits-upload",kind="durable"}', values: '0x60'}
     alert_rule_test:
+      - {eval_time: 50m, alertname: DecantObjectsStuck, exp_alerts: []}
+      - {eval_time: 50m, alertname: DecantAgentsUnreachable, exp_alerts: []}
+      - {eval_time: 50m, alertname: DecantGatewayDown, exp_alerts: []}
+      - {eval_time: 50m, alertname: DecantGatewayFailing, exp_alerts: []}
+      - {eval_time: 50m, alertname: DecantNamespaceMissing, exp_alerts: []}
+      - {eval_time: 50m, alertname: DecantCertificateInvalid, exp_alerts: []}
+      - {eval_time: 50m, alertname: DecantCertificateExpiring, exp_alerts: []}
       - {eval_time: 50m, alertname: DecantNobodyLeads, exp_alerts: []}
       - {eval_time: 50m, alertname: DecantClaimsFailed, exp_alerts: []}
       - {eval_time: 50m, alertname: DecantClaimsStuck, exp_alerts: []}
@@ -52,12 +70,19 @@ tests:
       - {series: 'decant_controller_api_requests_total{verb="PATCH",resource="persistentvolumes",code="403"}', values: '0+5x60'}
       - {series: 'decant_controller_agents{state="not_ready"}', values: '2x60'}
       - {series: 'decant_node_fills_total{node="n",result="failed",reason="SourceError"}', values: '0+1x60'}
-      - {series: 'decant_node_fills{node="n",phase="writing"}', values: '1x60'}
+      - {series: 'decant_node_pulling_fills{node="n"}', values: '1x60'}
       - {series: 'decant_node_bytes_total{node="n",kind="durable"}', values: '5000x60'}
       - {series: 'decant_node_csi_call_seconds_bucket{node="n",method="NodeStageVolume",le="30"}', values: '0x60'}
       - {series: 'decant_node_csi_call_seconds_bucket{node="n",method="NodeStageVolume",le="60"}', values: '0+1x60'}
       - {series: 'decant_node_csi_call_seconds_bucket{node="n",method="NodeStageVolume",le="+Inf"}', values: '0+1x60'}
       - {series: 'decant_node_waiting_fills{node="n"}', values: '4x60'}
+      - {series: 'decant_controller_objects{kind="VolumeExport",state="stuck"}', values: '1x37 0 1x21'}
+      - {series: 'decant_controller_problems{reason="agent_unreachable"}', values: '1x60'}
+      - {series: 'decant_controller_problems{reason="no_gateway"}', values: '1x60'}
+      - {series: 'decant_controller_problems{reason="no_volumes_namespace"}', values: '1x60'}
+      - {series: 'decant_controller_problems{reason="certificate_invalid"}', values: '1x60'}
+      - {series: 'decant_controller_problems{reason="certificate_expiring"}', values: '1x60'}
+      - {series: 'decant_gateway_failing_seconds{pod="g",peer="api"}', values: '0+60x60'}
     promql_expr_test:
       - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
         eval_time: 40m
@@ -73,6 +98,13 @@ tests:
           - {labels: '{alertname="DecantFillsStuck", severity="warning"}', value: 1}
           - {labels: '{alertname="DecantDriverSlow", severity="warning"}', value: 1}
           - {labels: '{alertname="DecantNodeFull", severity="info"}', value: 1}
+          - {labels: '{alertname="DecantObjectsStuck", severity="warning"}', value: 1}
+          - {labels: '{alertname="DecantAgentsUnreachable", severity="warning"}', value: 1}
+          - {labels: '{alertname="DecantGatewayDown", severity="critical"}', value: 1}
+          - {labels: '{alertname="DecantGatewayFailing", severity="critical"}', value: 1}
+          - {labels: '{alertname="DecantNamespaceMissing", severity="critical"}', value: 1}
+          - {labels: '{alertname="DecantCertificateInvalid", severity="critical"}', value: 1}
+          - {labels: '{alertname="DecantCertificateExpiring", severity="warning"}', value: 1}
   - name: a golden image stays outdated
     interval: 1m
     input_series:

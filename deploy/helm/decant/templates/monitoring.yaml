@@ -1,6 +1,7 @@
 {{- include "decant.check" . }}
 {{- if .Values.monitoring.enabled }}
+{{- $manual := .Values.monitoring.manualUrl | default "deploy/docs" | trimSuffix "/" }}
 {{- range list "podmonitor" "rules" }}
-{{- include "decant.objects" (dict "root" $ "file" (printf "monitoring/%s.yaml" .)) }}
+{{- include "decant.objects" (dict "root" $ "file" (printf "monitoring/%s.yaml" .)) | replace "runbook_url: deploy/docs" (print "runbook_url: " $manual) }}
 {{- end }}
 {{- end }}
