@@ -53,6 +53,10 @@ void check_exports(const struct sim_change *change);
 /* I16 of a schedule that is due every period_ms, whenever time has passed. */
 void check_health(const json_t *export, uint64_t period_ms);
 
+/* Of exports_healing.c. */
+void reports_a_cut_off_agent(void);
+void pushes_from_another_node(void);
+
 /* Of exports_encrypted.c: two identities, the Secret "key" with a text, a destination that names it, and the scenarios. */
 extern const char first_key[], second_key[];
 void give_key(const char *key);

@@ -80,6 +80,26 @@ static bool counts_stuck(unsigned n)
     return strstr(sim_metrics(), sim_text("\ndecant_controller_stuck_claims %u\n", n)) != NULL;
 }
 
+static bool counts_objects(const char *kind, const char *state, unsigned n)
+{
+    return strstr(sim_metrics(),
+                  sim_text("_objects{kind=\"%s\",state=\"%s\"} %u\n", kind, state, n)) != NULL;
+}
+
+static bool counts_problems(const char *reason, unsigned n)
+{
+    return strstr(sim_metrics(), sim_text("_problems{reason=\"%s\"} %u\n", reason, n)) != NULL;
+}
+
+/* The metrics are too costly to be rendered after every step of the simulation. */
+static void await_stuck(unsigned minutes)
+{
+    for (unsigned s = 0; !counts_stuck(1); s += 10) {
+        assert_true(s < (sim_is_calm() ? minutes : 60) * 60);
+        sim_run_for(10 * SIM_SECOND);
+    }
+}
+
 static void report_stuck_until_recovery(void)
 {
     sim_source(URL)->http_status = 503;
@@ -87,7 +107,8 @@ static void report_stuck_until_recovery(void)
 
     sim_await(is_failing(claim));
     assert_true(counts_stuck(0));
-    sim_within(6 * SIM_MINUTE, counts_stuck(1));
+    await_stuck(6);
+    sim_within(SIM_MINUTE, counts_objects("Import", "stuck", 1));
     sim_source(URL)->http_status = 0;
     await_filled(claim, URL);
     assert_true(counts_stuck(0));
@@ -108,7 +129,7 @@ static void report_unreachable_workers(void)
     allow_worker_pods();
     sim_serve_calls(reject_fills);
     create_claim("disk", create_import("image", URL), "");
-    sim_within(10 * SIM_MINUTE, counts_stuck(1));
+    await_stuck(10);
     sim_serve_calls(NULL);
 }
 
@@ -122,13 +143,156 @@ static void wait_for_users_without_alarm(void)
     assert_true(is_waiting_for(unsent, "WaitingForUpload"));
     assert_true(is_waiting_for(early, "SourceObjectNotFound"));
     assert_false(is_failing(unsent) || is_failing(early));
+    assert_true(counts_objects("PersistentVolumeClaim", "waiting", 2));
+    assert_true(counts_objects("Upload", "waiting", 1));
     assert_true(counts_stuck(0));
+}
+
+/* --- Replacing a node or a volume --- */
+
+/* The node and the fill of the first StartFill. */
+static const char *sick_node, *sick_fill;
+static Decant__V1alpha1__FillError fault;
+
+static const Decant__V1alpha1__StartFillRequest *note_first_fill(const struct sim_call *call)
+{
+    const Decant__V1alpha1__StartFillRequest *req = (const void *)call->request;
+
+    if (strcmp(call->method, "StartFill") != 0)
+        return NULL;
+    if (!sick_node) {
+        sick_node = sim_text("%s", call->node);
+        sick_fill = sim_text("%s", req->fill_id);
+    }
+    return req;
+}
+
+static bool fail_fills(struct sim_call *call)
+{
+    const Decant__V1alpha1__StartFillRequest *req = note_first_fill(call);
+    Decant__V1alpha1__FillStatus status = DECANT__V1ALPHA1__FILL_STATUS__INIT;
+
+    if (!req || (fault.volume_missing ? strcmp(req->fill_id, sick_fill)
+                                      : strcmp(call->node, sick_node)) != 0)
+        return false;
+    status.fill_id = req->fill_id;
+    status.generation = req->generation;
+    status.phase = DECANT__V1ALPHA1__FILL_PHASE__FAILED;
+    status.error = &fault;
+    sim_answer(call, &status.base);
+    return true;
+}
+
+static bool cut_off_agent(struct sim_call *call)
+{
+    (void)note_first_fill(call);
+    if (!sick_node || strcmp(call->node, sick_node) != 0)
+        return false;
+    (void)dc_fail(&call->err, DC_UNAVAILABLE, 0, "no route to host");
+    return true;
+}
+
+static const json_t *expect_replacement(bool (*serve)(struct sim_call *call), uint64_t ms)
+{
+    sick_node = NULL;
+    sim_patch(sim_get(DC_KUBE_STORAGECLASS, NULL, "fast"), "{metadata: {" SIM_PRIVATE "}}");
+    sim_serve_calls(serve);
+    const json_t *import = create_import("image", URL),
+                 *claim = create_claim("disk", import, "");
+
+    sim_within(ms, is_bound(claim));
+    await_filled(claim, URL);
+    sim_require_if_calm(sim_events(claim, "AttemptReplaced") > 0);
+    return import;
+}
+
+static void replace_after(enum dc_err_kind kind)
+{
+    decant__v1alpha1__fill_error__init(&fault);
+    fault.reason = (char *)(uintptr_t)dc_err_reason(kind);
+    fault.retryable = true;
+    fault.volume_missing = kind == DC_DEVICE;
+    expect_replacement(fail_fills, 2 * SIM_MINUTE);
+}
+
+static void replace_missing_volume(void)
+{
+    replace_after(DC_DEVICE);
+}
+
+static void leave_node_without_source(void)
+{
+    replace_after(DC_REMOTE);
+}
+
+static void leave_unreachable_agent(void)
+{
+    const json_t *import = expect_replacement(cut_off_agent, 15 * SIM_MINUTE);
+
+    sim_require_if_calm(counts_problems("agent_unreachable", 1));
+    for (int i = 0; i < 2; i++) {
+        const json_t *later = create_claim(sim_text("later-%d", i), import, "");
+
+        sim_within(SIM_MINUTE, is_bound(later));
+    }
+    sim_serve_calls(NULL);
+    sim_within(SIM_MINUTE, counts_problems("agent_unreachable", 0));
+}
+
+/* No controller sees the node or its worker pod go. */
+static void leave_lost_agent(void)
+{
+    sim_source(URL)->fill_ms = 10 * SIM_MINUTE;
+    const json_t *claim = create_claim("disk", create_import("image", URL), "");
+
+    sim_await(is_filling(claim) && dc_json_str(population_of(claim), "status.node"));
+    const char *node = sim_text("%s", dc_json_str(population_of(claim), "status.node"));
+    const char *first = sim_text("%s", dc_json_str(hidden_claim_of(claim), "spec.volumeName"));
+
+    sim_stop_controller();
+    sim_set_agent_ready(node, false);
+    sim_each (pod, DC_KUBE_POD, HIDDEN)
+        sim_delete(pod);
+    sim_run_for(SIM_MINUTE);
+    sim_delete(sim_get(DC_KUBE_NODE, NULL, node));
+    sim_source(URL)->fill_ms = SIM_SECOND;
+    sim_start_controller(NULL);
+    await_filled(claim, URL);
+    assert_string_not_equal(dc_json_str(sim_latest(claim), "spec.volumeName"), first);
+    sim_set_agent_ready(node, true);
+    sim_within(SIM_MINUTE, sim_running_fills() == 0);
+}
+
+static void leave_lost_worker(void)
+{
+    allow_worker_pods();
+    leave_lost_agent();
+}
+
+static void report_broken_installation(void)
+{
+    sim_run_for(SIM_MINUTE);
+    assert_true(counts_problems("no_gateway", 1));
+    sim_create("{kind: Pod, metadata: {namespace: decant-system, name: gateway, labels: "
+               "{app.kubernetes.io/name: decant-gateway}}, spec: {containers: [{name: main, "
+               "image: decant}]}}");
+    sim_within(SIM_MINUTE, counts_problems("no_gateway", 0));
+
+    assert_true(counts_problems("certificate_invalid", 0) &&
+                counts_problems("certificate_expiring", 0));
+    sim_patch(sim_get(DC_KUBE_SECRET, "decant-system", "decant-gateway-tls"),
+              "{metadata: {labels: null}, data: {tls.crt: YnJva2Vu}}");
+    sim_within(2 * SIM_MINUTE, counts_problems("certificate_invalid", 1));
 }
 
 /* --- The scenarios --- */
 
 static struct dc_claims_settings by_agents = {
     .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}, .token_s = 3600};
+static struct dc_claims_settings checking = {
+    .agents.direct_drivers = {.item = {SIM_DRIVER}, .n = 1}, .agent_check_s = 300};
+static const struct dc_controller_entry with_checks[] = {{&dc_claims_controller, &checking},
+                                                         {0}};
 static struct dc_claims_settings by_pods = {.token_s = 3600};
 static const struct dc_controller_entry with_agents[] = {{&dc_claims_controller, &by_agents},
                                                          {0}};
@@ -149,6 +313,12 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(report_stuck_until_recovery, with_agents, 1)},
     {SCENARIO(report_unreachable_workers, with_pods, 1), .certificates = true},
     {SCENARIO(wait_for_users_without_alarm, with_agents, 1), .certificates = true},
+    {SCENARIO(replace_missing_volume, with_agents, 1)},
+    {SCENARIO(leave_node_without_source, with_agents, 1)},
+    {SCENARIO(leave_unreachable_agent, with_checks, 1)},
+    {SCENARIO(leave_lost_agent, with_agents, 5)},
+    {SCENARIO(leave_lost_worker, with_pods, 5), .certificates = true},
+    {SCENARIO(report_broken_installation, with_agents, 1), .certificates = true},
 };
 
 SIM_MAIN(scenarios)

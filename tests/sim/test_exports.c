@@ -697,6 +697,8 @@ static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(serves_a_workload, .max_runs = 6),
     WITH_AGENTS(finds_orphans, .max_runs = 8),
     WITH_AGENTS(reports_a_silent_agent, .max_runs = 1),
+    WITH_AGENTS(reports_a_cut_off_agent, .max_runs = 1),
+    WITH_AGENTS(pushes_from_another_node, .max_runs = 1),
     WITH_CLAIMS(serves_a_rounded_snapshot, .max_runs = 2),
     WITH_CLAIMS(reports_a_refused_snapshot, .max_runs = 1),
     SCENARIO(serves_by_a_worker, .controllers = with_workers, .serve = repeat_binding,

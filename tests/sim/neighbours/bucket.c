@@ -264,6 +264,8 @@ static void answer_status(struct sim_call *call, const struct job *j, bool as_fi
     s.phase = j->phase;
     s.size = j->phase == PHASE(ATTACHING) ? 0 : DC_MIB;
     s.read_bytes = s.stored_bytes = j->phase == PHASE(SUCCEEDED) ? s.size : s.size / 2;
+    if (sim_bucket_is.denies && j->phase != PHASE(SUCCEEDED))
+        s.stored_bytes = 0;
     s.error = j->phase == PHASE(FAILED) ? dc_fill_error_new(&j->err) : NULL;
     if (j->phase == PHASE(SERVING) || j->phase == PHASE(SUCCEEDED)) {
         s.digest = borrow(digest_of(j->content));

@@ -3,14 +3,18 @@
 #include "agent_fixture.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "lib/image.h"
 #include "lib/rpc_certs.h"
@@ -133,6 +137,64 @@ static void copies(void **state)
     assert_true(t_same(to.plugin.kept, image, SIZE, (size_t)got.st_size));
     agent_teardown(&from);
     agent_teardown(&to);
+}
+
+/* Relays one connection, at 10 kB/s for the first 12 s. */
+struct slow_link {
+    int listener;
+    struct sockaddr_un to;
+};
+
+static void *run_slow_link(void *arg)
+{
+    const struct slow_link *link = arg;
+    dc_autoclose int client = accept4(link->listener, NULL, NULL, SOCK_CLOEXEC);
+    dc_autoclose int server = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    struct pollfd ends[] = {{client, POLLIN, 0}, {server, POLLIN, 0}};
+    const uint64_t fast_ms = dc_clock_ms() + 12000;
+    char bytes[1000];
+
+    if (connect(server, (const struct sockaddr *)&link->to, sizeof link->to) != 0)
+        return NULL;
+    while (poll(ends, 2, -1) > 0) {
+        const size_t from = ends[0].revents ? 0 : 1;
+        const ssize_t n = read(ends[from].fd, bytes, sizeof bytes);
+
+        if (n <= 0 || send(ends[1 - from].fd, bytes, (size_t)n, MSG_NOSIGNAL) != n)
+            break;
+        if (dc_clock_ms() < fast_ms)
+            usleep(100000);
+    }
+    return NULL;
+}
+
+static void copies_over_slow_link(void **state)
+{
+    dc_autoclose int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    struct slow_link link = {listener, {.sun_family = AF_UNIX}};
+    struct sockaddr_un at = {.sun_family = AF_UNIX};
+    struct agent_fixture from, to, relay;
+    struct lending l;
+    pthread_t thread;
+
+    (void)state;
+    agent_setup(&from);
+    agent_setup(&to);
+    make_disk(&from);
+    agent_start(&from);
+    agent_start(&to);
+    snprintf(link.to.sun_path, sizeof link.to.sun_path, "%s/agent.sock", from.dir);
+    snprintf(at.sun_path, sizeof at.sun_path, "%s/slow.sock", from.dir);
+    snprintf(relay.endpoint, sizeof relay.endpoint, "unix://%s", at.sun_path);
+    assert_int_equal(bind(listener, (const struct sockaddr *)&at, sizeof at), 0);
+    assert_int_equal(listen(listener, 1), 0);
+    assert_int_equal(pthread_create(&thread, NULL, run_slow_link, &link), 0);
+    lend(&from, &l, 1);
+    fill_from(&to, &relay, 1, NULL);
+    end_lending(&from, 1);
+    agent_teardown(&from);
+    agent_teardown(&to);
+    pthread_join(thread, NULL);
 }
 
 /* A worker lends the one volume that it has, when it was started for that, and fills none. */
@@ -423,11 +485,15 @@ static int group_teardown(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(copies),       cmocka_unit_test(worker_lends),
-        cmocka_unit_test(not_lent),     cmocka_unit_test(answers),
-        cmocka_unit_test(attaching),    cmocka_unit_test(wrong_requests),
-        cmocka_unit_test(certificates), cmocka_unit_test(overlapping_calls)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(copies),
+                                       cmocka_unit_test(worker_lends),
+                                       cmocka_unit_test(not_lent),
+                                       cmocka_unit_test(answers),
+                                       cmocka_unit_test(attaching),
+                                       cmocka_unit_test(wrong_requests),
+                                       cmocka_unit_test(certificates),
+                                       cmocka_unit_test(overlapping_calls),
+                                       cmocka_unit_test(copies_over_slow_link)};
 
     return cmocka_run_group_tests(tests, group_setup, group_teardown);
 }
