@@ -220,7 +220,9 @@ def main():
     for name in ("work", "program"):
         parser.add_argument("--" + name, required=True)
     parser.add_argument("--hold", default="/nonexistent")
+    parser.add_argument("--skip", type=int, default=0, help="pod addresses left to another kubelet.py")
     options = parser.parse_args()
+    Pod.count += options.skip
     api, pods = Api(os.environ["KUBECONFIG"]), {}
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
     os.makedirs(options.work, exist_ok=True)

@@ -34,7 +34,7 @@ worker_kubelet()
     python3 "$REPO/tests/cluster/cases/lib/kubelet.py" --data "$WORKER_HOME/csi-data" \
         "$CLUSTER_DIR/node-1/csi-data" \
         --work "$WORKER_HOME/pods" --program "${WORKER_PROGRAM:-$REPO/build/bin/decant-node}" \
-        --hold "$WORKER_HOME/hold" >"$CLUSTER_DIR/log/worker-kubelet.log" 2>&1 &
+        --hold "$WORKER_HOME/hold" --skip "${WORKER_SKIP:-0}" >"$CLUSTER_DIR/log/worker-kubelet.log" 2>&1 &
     FOREIGN_PIDS+=($!)
 }
 
