@@ -269,6 +269,23 @@ static void leave_lost_worker(void)
     leave_lost_agent();
 }
 
+/* No pod has written yet, so there is nothing to run away from. */
+static void keep_volume_on_unready_node(void)
+{
+    allow_worker_pods();
+    const json_t *node = sim_patch(
+        sim_get(DC_KUBE_NODE, NULL, "node-2"),
+        "{spec: {taints: [{key: node.kubernetes.io/not-ready, effect: NoSchedule}]}}");
+    const json_t *claim = create_claim_with("disk", create_import("image", URL),
+                                            "annotations: {" DC_NOTE_SELECTED_NODE ": node-2}",
+                                            "storageClassName: late");
+
+    sim_run_for(SIM_MINUTE);
+    sim_patch(node, "{spec: {taints: null}}");
+    await_filled(claim, URL);
+    assert_int_equal(sim_events(claim, "NodeGone"), 0);
+}
+
 static void report_broken_installation(void)
 {
     sim_run_for(SIM_MINUTE);
@@ -318,6 +335,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(leave_unreachable_agent, with_checks, 1)},
     {SCENARIO(leave_lost_agent, with_agents, 5)},
     {SCENARIO(leave_lost_worker, with_pods, 5), .certificates = true},
+    {SCENARIO(keep_volume_on_unready_node, with_pods, 1), .certificates = true},
     {SCENARIO(report_broken_installation, with_agents, 1), .certificates = true},
 };
 

@@ -7,7 +7,7 @@
 #include "agents/nodes.h"
 #include "agents/worker.h"
 
-static bool is_writer_lost(struct dc_view *view, const struct dc_observed *o)
+static bool is_writer_lost(struct dc_view *view, const struct dc_observed *o, bool pod_has_run)
 {
     const json_t *node = dc_view_get(view, DC_KUBE_NODE, NULL, o->writer.node);
 
@@ -15,7 +15,7 @@ static bool is_writer_lost(struct dc_view *view, const struct dc_observed *o)
         return dc_node_gone(node);
     /* A kubelet that is down has confirmed nothing, so the pod was deleted by force. */
     if (o->worker.state == DC_WORKER_NONE)
-        return dc_node_gone(node) || dc_node_down(node);
+        return dc_node_gone(node) || (pod_has_run && dc_node_down(node));
     return dc_node_gone(node) && strcmp(o->worker.node, o->writer.node) == 0;
 }
 
@@ -81,7 +81,8 @@ void dc_observe_writer(struct dc_view *view, struct dc_observation *s)
     struct dc_obs_writer *w = &o->writer;
 
     w->node = recorded ? recorded : o->hidden.node;
-    w->lost = w->node[0] && o->hidden.volume_name[0] && is_writer_lost(view, o);
+    w->lost =
+        w->node[0] && o->hidden.volume_name[0] && is_writer_lost(view, o, recorded != NULL);
     if (o->hidden.route.writer == DC_WRITER_AGENT &&
         (o->fill.state == DC_FILL_FAILED || o->fill.lost > 0))
         observe_failures(view, s);
@@ -91,7 +92,7 @@ void dc_observe_writer(struct dc_view *view, struct dc_observation *s)
     const json_t *container =
         json_array_get(dc_json_at(s->worker, "status.containerStatuses"), 0);
 
-    w->unrecorded = state == DC_WORKER_RUNS && strcmp(w->node, o->worker.node) != 0;
+    w->unrecorded = state == DC_WORKER_RUNS && strcmp(dc_text(recorded), o->worker.node) != 0;
     /* The pod garbage collector marks pods as failed, but only kubelet reports on containers. */
     w->exited = state == DC_WORKER_ENDED && dc_json_at(container, "state.terminated");
 }
