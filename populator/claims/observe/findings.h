@@ -72,7 +72,6 @@ struct dc_fill_findings {
     char *labels, *content_sum; /* texts: as in FillStatus */
     char *refused_by; /* a text: the driver that did not let the agent have a volume */
     bool retryable, volume_missing;
-    bool seen_from_start;      /* This process has followed every try on the volume. */
     unsigned repeats;          /* dc_fill_count_repeats() of the previous try. */
     uint64_t repeated_failure; /* A hash of how the previous try failed. */
     struct dc_cause cause;
