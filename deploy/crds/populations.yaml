@@ -109,6 +109,10 @@ spec:
                         The action required: Retry (Decant retries), CorrectSource, CorrectAccess, CorrectSpec,
                         CorrectContent, CorrectStorage or UseLargerVolume. Later versions may add values.
                     httpStatus: {type: integer, description: HTTP status code of the response that caused the error.}
+                    problem:
+                      type: string
+                      maxLength: 64
+                      description: Code of a common mistake, such as WrongURL, WrongCredentials or UntrustedCA.
                     checksumDiffers: {type: boolean, description: True if the source does not match the expected checksum.}
                     refusedBy:
                       type: string

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(base CONVERSION
-    SOURCES err.c fair.c log.c num.c
+    SOURCES advice.c err.c fair.c log.c num.c
         crypto/checksum_list.c crypto/crc.c crypto/digest.c crypto/md5.c crypto/md5_lanes.c
         crypto/pem.c crypto/signed_token.c
         program/complete.c program/help.c program/opts.c program/startup.c program/widen.c

@@ -14,10 +14,11 @@
 #include "base/text/text.h"
 
 /* At the end of dc_err.msg. */
-struct fields {
+struct __attribute__((packed)) fields {
     uint16_t http_status : 10;
     uint16_t checksum_differs : 1;
     uint16_t remedy : 5; /* DC_REMEDY_NONE: that of the kind */
+    uint8_t problem;
 };
 
 #define TEXT_SIZE (sizeof(((struct dc_err *)0)->msg) - sizeof(struct fields))
@@ -25,6 +26,12 @@ struct fields {
 static const char *const remedy_codes[] = {[DC_REMEDY_NONE] = "",
 #define X(name, code) [DC_REMEDY_##name] = code,
                                            DC_REMEDIES(X)
+#undef X
+};
+
+static const char *const problem_codes[] = {[DC_PROBLEM_NONE] = "",
+#define X(name, code) [DC_PROBLEM_##name] = code,
+                                            DC_PROBLEMS(X)
 #undef X
 };
 
@@ -182,6 +189,35 @@ enum dc_remedy dc_remedy_of(const char *code)
     return DC_REMEDY_NONE;
 }
 
+const char *dc_problem_code(enum dc_problem problem)
+{
+    return problem_codes[problem];
+}
+
+enum dc_problem dc_problem_of(const char *code)
+{
+    for (unsigned p = 1; code && p < DC_PROBLEM_COUNT; p++) {
+        if (strcmp(problem_codes[p], code) == 0)
+            return (enum dc_problem)p;
+    }
+    return DC_PROBLEM_NONE;
+}
+
+int dc_err_set_problem(struct dc_err *err, enum dc_problem problem)
+{
+    struct fields fields = get_fields(err);
+
+    fields.problem = (uint8_t)problem;
+    return set_fields(err, fields);
+}
+
+enum dc_problem dc_err_problem(const struct dc_err *err)
+{
+    const unsigned set = get_fields(err).problem;
+
+    return set < DC_PROBLEM_COUNT ? (enum dc_problem)set : DC_PROBLEM_NONE;
+}
+
 int dc_err_set_http_status(struct dc_err *err, int status)
 {
     struct fields fields = get_fields(err);
@@ -256,7 +292,8 @@ struct dc_err_record dc_err_to_record(const struct dc_err *err)
                                   .remedy = dc_remedy_code(dc_err_remedy(err)),
                                   .http_status = dc_err_http_status(err),
                                   .checksum_differs = dc_err_checksum_differs(err),
-                                  .temporary = dc_err_is_temporary(err)};
+                                  .temporary = dc_err_is_temporary(err),
+                                  .problem = dc_err_problem(err)};
 }
 
 /* The only place that reads the text of an error: version 0.1 has said these things in no other way. */
@@ -281,6 +318,7 @@ void dc_err_from_record(const struct dc_err_record *record, struct dc_err *ret)
 
     (void)dc_fail_http(&err, dc_err_kind_of(record->reason), record->http_status, "%s",
                        record->message);
+    (void)dc_err_set_problem(&err, record->problem);
     if (record->checksum_differs)
         (void)dc_err_set_checksum_differs(&err);
     if (!record->remedy[0])

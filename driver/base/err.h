@@ -8,6 +8,7 @@
 #pragma once
 #include <stdbool.h>
 
+#include "base/problem.h"
 #include "decant/err.h"
 
 /* What has to happen before the operation can succeed. The codes go between processes and are stored. */
@@ -34,12 +35,17 @@ enum dc_remedy dc_remedy_of(const char *code);
 
 int dc_err_set_http_status(struct dc_err *err, int status); /* outside 100 to 999: none */
 int dc_err_set_checksum_differs(struct dc_err *err);
+int dc_err_set_problem(struct dc_err *err, enum dc_problem problem);
 int dc_err_set_remedy(struct dc_err *err, enum dc_remedy remedy); /* instead of its kind's */
 
 /* dc_fail() for what a server has answered with that HTTP status. Evaluates err twice. */
 #define dc_fail_http(err, kind, status, ...)       \
     ((void)dc_fail((err), (kind), 0, __VA_ARGS__), \
      dc_always_failed(dc_err_set_http_status((err), (status))))
+
+/* Set the problem after `failure`, which is a call of dc_fail() or dc_fail_http() on err. */
+#define dc_with_problem(err, name, failure) \
+    ((void)(failure), dc_always_failed(dc_err_set_problem((err), DC_PROBLEM_##name)))
 
 /* Add to the end of the text, as far as it fits. */
 void dc_err_append(struct dc_err *err, const char *fmt, ...)
@@ -51,6 +57,7 @@ int dc_err_http_status(const struct dc_err *err); /* 0: no HTTP response has cau
 /* The source as a whole has another checksum than the one that was asked for. */
 bool dc_err_checksum_differs(const struct dc_err *err);
 enum dc_remedy dc_err_remedy(const struct dc_err *err);
+enum dc_problem dc_err_problem(const struct dc_err *err);
 /* A write has found no room; not: something is known to be too large. */
 bool dc_err_is_full(const struct dc_err *err);
 /* Trying again can help: its kind says so, or the remedy that was set. */
@@ -66,6 +73,7 @@ struct dc_err_record {
     int http_status;
     bool checksum_differs;
     bool temporary; /* version 0.1 has this one */
+    enum dc_problem problem;
 };
 
 /* Valid as long as *err is. */

@@ -24,6 +24,7 @@ void confine_error_pack(const struct dc_err *err, struct confine_error *ret)
 {
     *ret = (struct confine_error){.kind = err->kind,
                                   .remedy = dc_err_remedy(err),
+                                  .problem = dc_err_problem(err),
                                   .checksum_differs = dc_err_checksum_differs(err),
                                   .sys = err->sys,
                                   .http_status = dc_err_http_status(err)};
@@ -38,6 +39,7 @@ void confine_error_unpack(const struct confine_error *error, struct dc_err *ret)
     (void)dc_fail(ret, (enum dc_err_kind)error->kind, 0, "%s", error->text);
     ret->sys = error->sys;
     (void)dc_err_set_http_status(ret, error->http_status);
+    (void)dc_err_set_problem(ret, (enum dc_problem)error->problem);
     if (error->checksum_differs)
         (void)dc_err_set_checksum_differs(ret);
     if (error->remedy != dc_err_remedy(ret))

@@ -85,7 +85,7 @@ union confine_address {
 };
 
 struct confine_error {
-    uint32_t kind, remedy, checksum_differs;
+    uint32_t kind, remedy, problem, checksum_differs;
     int32_t sys, http_status;
     char text[sizeof(((struct dc_err *)0)->msg)];
 };

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/advice.h"
 #include "base/crypto/digest.h"
 #include "base/num.h"
 #include "base/time/clock.h"
@@ -164,6 +165,7 @@ enum copy_exit copy_run_copy(const struct copy_settings *s,
         c.result.kind = c.target.kind;
         run_copy(&c);
         code = c.result.code;
+        dc_err_advise(&c.result.err, DC_FOR_LOCAL_COMMAND);
         if (!copy_report_copy(&c.result) && code == COPY_EXIT_OK)
             code = COPY_EXIT_INTERNAL;
         copy_source_explain(&c.source, &c.result.err);
@@ -263,6 +265,7 @@ enum copy_exit copy_run_inspect(const struct copy_settings *s,
     }
     source.spec.probe_bytes = DC_FILES_PROBE_BYTES;
     inspect_run(&i, confine, &source.spec);
+    dc_err_advise(&i.err, DC_FOR_LOCAL_COMMAND);
     enum copy_exit code = copy_exit_of(&i.err, i.info.format);
     if (!copy_report_inspect(source.name, &i.info, &i.err, code, (enum copy_output)s->output) &&
         code == COPY_EXIT_OK)

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "age/age.h"
+#include "base/advice.h"
 #include "base/num.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
@@ -499,6 +500,7 @@ enum copy_exit copy_run_push(const struct copy_settings *s)
                   "decant push: the disk looks like something else; read it back with: decant "
                   "copy --compression %s",
                   spec.format == DC_EXPORT_RAW ? "none" : dc_export_format_name(spec.format));
+    dc_err_advise(&err, DC_FOR_LOCAL_COMMAND);
     if (err.kind != DC_OK)
         copy_line(stderr, "decant push: %s", err.msg);
     copy_source_explain(&c.to, &err);

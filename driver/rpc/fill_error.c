@@ -20,6 +20,7 @@ Decant__V1alpha1__FillError *dc_fill_error_new(const struct dc_err *err)
     e->checksum_differs = record.checksum_differs;
     if (dc_msg_text(&e->reason, record.reason, &no_memory) == 0 &&
         dc_msg_text(&e->message, record.message, &no_memory) == 0 &&
+        dc_msg_text(&e->problem, dc_problem_code(record.problem), &no_memory) == 0 &&
         dc_msg_text(&e->remedy, record.remedy, &no_memory) == 0)
         return e;
     decant__v1alpha1__fill_error__free_unpacked(e, NULL);
@@ -31,6 +32,7 @@ void dc_fill_error_read(const Decant__V1alpha1__FillError *error, struct dc_err 
     const struct dc_err_record record = {.reason = error->reason,
                                          .message = error->message,
                                          .remedy = error->remedy,
+                                         .problem = dc_problem_of(error->problem),
                                          .http_status =
                                              (int)DC_MIN(error->http_status, (uint32_t)INT_MAX),
                                          .checksum_differs = error->checksum_differs,

@@ -20,7 +20,7 @@ bool dc_call_passes(enum dc_err_kind kind)
 struct dc_cause dc_cause_of(const struct dc_err *err)
 {
     return (struct dc_cause){dc_err_remedy(err), dc_err_http_status(err),
-                             dc_err_checksum_differs(err)};
+                             dc_err_checksum_differs(err), dc_err_problem(err)};
 }
 
 json_t *dc_error_make(const char *reason, const char *message, struct dc_cause cause)
@@ -28,17 +28,19 @@ json_t *dc_error_make(const char *reason, const char *message, struct dc_cause c
     char visible[DC_REPORT_SIZE];
 
     (void)dc_visible_copy(message, visible, sizeof visible);
-    return json_pack("{ss ss ss so* so*}", "reason", reason, "message", visible, "remedy",
+    return json_pack("{ss ss ss so* so* ss*}", "reason", reason, "message", visible, "remedy",
                      dc_remedy_code(cause.remedy), "httpStatus",
                      cause.http_status ? json_integer(cause.http_status) : NULL,
-                     "checksumDiffers", cause.checksum_differs ? json_true() : NULL);
+                     "checksumDiffers", cause.checksum_differs ? json_true() : NULL, "problem",
+                     cause.problem ? dc_problem_code(cause.problem) : NULL);
 }
 
 struct dc_cause dc_error_cause(const json_t *error)
 {
     return (struct dc_cause){dc_remedy_of(dc_json_text_or_empty(error, "remedy")),
                              (int)dc_json_int(error, "httpStatus"),
-                             dc_json_bool(error, "checksumDiffers")};
+                             dc_json_bool(error, "checksumDiffers"),
+                             dc_problem_of(dc_json_str(error, "problem"))};
 }
 
 json_t *dc_error_of_report(const struct dc_report *report)

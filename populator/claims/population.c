@@ -129,8 +129,9 @@ static const char *find_refusing_driver(const struct dc_status_fields *f)
 /* A merge patch keeps what it does not name. */
 static json_t *make_error(const struct dc_status_fields *f)
 {
-    dc_autojson json_t *more = json_pack("{sn sn ss?}", "httpStatus", "checksumDiffers",
-                                         "refusedBy", find_refusing_driver(f));
+    dc_autojson json_t *more =
+        json_pack("{sn sn sn ss?}", "problem", "httpStatus", "checksumDiffers", "refusedBy",
+                  find_refusing_driver(f));
     json_t *error = dc_error_of_report(f->report);
 
     (void)json_object_update_missing(error, more);

@@ -9,6 +9,7 @@
 #include "agents/errors.h"
 #include "agents/import_kinds.h"
 #include "agents/source.h"
+#include "base/advice.h"
 #include "base/fair.h"
 #include "base/num.h"
 #include "base/volume/claim_size.h"
@@ -327,6 +328,19 @@ static bool differ_in_numbers(const char *a, const char *b)
     return *a == *b;
 }
 
+static void add_advice(const json_t *import, enum dc_problem problem,
+                       char message[DC_TEXT_SIZE])
+{
+    const struct dc_audience audience = {
+        .interface = DC_FOR_IMPORT,
+        .secret = dc_json_str(dc_import_source(json_object_get(import, "spec")), "secretRef")};
+    const size_t len = strlen(message);
+    char advice[DC_ADVICE_SIZE];
+
+    (void)snprintf(message + len, DC_TEXT_SIZE - len, "%s",
+                   dc_advise(problem, audience, advice));
+}
+
 static json_t *make_condition(const json_t *import, const struct dc_probe_findings *probe,
                               const char *now)
 {
@@ -346,6 +360,8 @@ static json_t *make_condition(const json_t *import, const struct dc_probe_findin
                        "singleRequest is set, so the URL is requested only to populate a PVC; "
                        "the format and size are not known in advance");
     }
+    if (probe->state != DC_PROBE_OK)
+        add_advice(import, probe->cause.problem, message);
     if (probe->state != DC_PROBE_OK && differ_in_numbers(message, said))
         (void)snprintf(message, sizeof message, "%s", said);
     return json_pack("{ss ss ss ss sI ss}", "type", CONDITION, "status", status, "reason",
@@ -403,7 +419,10 @@ json_t *dc_import_make_status(const json_t *import, const struct dc_probe_findin
         return NULL;
     if (probe->cause.remedy != DC_REMEDY_NONE &&
         !dc_json_put(status, "error",
-                     dc_error_make(probe->reason, dc_json_text_or_empty(condition, "message"),
+                     dc_error_make(probe->reason,
+                                   probe->cause.problem
+                                       ? dc_text(probe->message)
+                                       : dc_json_text_or_empty(condition, "message"),
                                    probe->cause)))
         return NULL;
     return dc_steal(status);

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/advice.h"
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/time/clock.h"
@@ -135,7 +136,8 @@ static enum step run_call(struct download *d, struct dc_call *c, struct dc_err *
         return STEP_FAILED;
     }
     if (why.kind == DC_DENIED) {
-        (void)dc_fail(err, DC_DENIED, 0, "%s (--ca-file)", why.msg);
+        *err = why;
+        dc_err_advise(err, DC_FOR_LOCAL_COMMAND);
         return STEP_FAILED;
     }
     if (why.kind == DC_REMOTE && !d->by_forward && d->target.size == d->resumed) {

@@ -92,8 +92,13 @@ static enum cli_progress check_probe(void *arg, struct dc_buf *state, struct dc_
     }
     if (dc_json_has_condition(import, "Stalled") &&
         !dc_json_text_is(import, "status.error.remedy", "Retry")) {
+        const char *cause = dc_json_str(import, "status.error.message");
+        char advice[DC_ADVICE_SIZE];
+
         p->code = COPY_EXIT_WRONG;
-        (void)dc_fail(err, DC_PRECONDITION, 0, "%s", dc_json_text_or_empty(probed, "message"));
+        (void)dc_fail(err, DC_PRECONDITION, 0, "%s%s",
+                      cause ? cause : dc_json_text_or_empty(probed, "message"),
+                      cli_advise_import(p->session.settings, import, advice));
         return CLI_FAILED;
     }
     (void)dc_buf_adds(state, probed ? dc_json_text_or_empty(probed, "message")

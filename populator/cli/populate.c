@@ -40,20 +40,32 @@ static void describe_claim(const struct cli_claim *c, struct dc_buf *state)
         (void)dc_buf_addf(state, "\rcopying: %s", dc_size_text(c->done, done));
 }
 
-/* The condition's own advice is about editing manifests, so it is used only without a cause. */
+const char *cli_advise_import(const struct cli_settings *s, const json_t *object,
+                              char ret[DC_ADVICE_SIZE])
+{
+    const struct dc_audience audience = {.interface = DC_FOR_IMPORT_COMMAND,
+                                         .secret = s->secret};
+
+    return dc_advise(dc_problem_of(dc_json_str(object, "status.error.problem")), audience, ret);
+}
+
+/* The condition's own advice is about editing manifests, which suits only decant retry. */
 static void report_failure(const struct cli_session *s, const struct cli_claim *c,
                            const json_t *population, struct dc_err *err)
 {
     const char *cause = dc_json_str(population, "status.error.message");
+    char advice[DC_ADVICE_SIZE];
 
-    cli_notify(s, "%s: %s", c->reason, cause ? cause : c->message);
+    if (cli_advise_import(s->settings, population, advice)[0] && !s->settings->url)
+        cause = NULL;
+    cli_notify(s, "%s: %s%s", c->reason, cause ? cause : c->message, cause ? advice : "");
     if (dc_json_text_is(population, "status.error.remedy", "UseLargerVolume") ||
         strcmp(c->reason, "ClaimTooSmall") == 0)
         (void)dc_fail(err, DC_NO_SPACE, 0,
                       "PVC %s is too small. Create it again with a larger --size, after "
                       "running: kubectl delete pvc %s %s",
                       c->name, c->name, s->scope);
-    else if (cause)
+    else if (cause && !advice[0])
         (void)dc_fail(
             err, DC_PRECONDITION, 0,
             "PVC %s is not populated. Once the cause is fixed, run: kubectl decant retry %s %s",

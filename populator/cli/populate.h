@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* cli/populate.h - create an Import or a Clone with its PVC, and wait until the PVC is populated. */
 #pragma once
+#include "base/advice.h"
 #include "cli/new_pvc.h"
 
 #define CLI_FAILURE_ID_SIZE 128
@@ -23,6 +24,9 @@ struct cli_population {
 
 /* Running this again continues to wait, or corrects the source of a PVC that is not Bound. */
 int cli_populate(struct cli_population *p, struct dc_err *err);
+/* dc_advise() for status.error of an Import or a Population, in the options of decant import. */
+const char *cli_advise_import(const struct cli_settings *s, const json_t *object,
+                              char ret[DC_ADVICE_SIZE]);
 /* Request a new attempt for an existing PVC. */
 int cli_request_retry(struct cli_population *p, struct dc_err *err);
 /* Wait unless --no-wait is given, and print the result. */

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/advice.h"
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/time/clock.h"
@@ -149,11 +150,8 @@ static enum step judge_answer(struct upload *u, const struct cli_gateway_reply *
         if (kind == DC_REMOTE || kind == DC_TIMEOUT || kind == DC_UNAVAILABLE ||
             kind == DC_CANCELLED)
             return STEP_AGAIN;
-        (void)dc_fail(
-            err, kind, 0, "%s%s", text,
-            kind == DC_DENIED
-                ? " (--ca-file); or --insecure, which others on the network can exploit"
-                : "");
+        *err = reply->err;
+        dc_err_advise(err, DC_FOR_LOCAL_COMMAND);
         return STEP_FAILED;
     }
     bool token = reply->status == 401 || reply->status == 403;

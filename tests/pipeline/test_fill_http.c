@@ -24,9 +24,9 @@ static void statuses_have_kinds(void **state)
         enum dc_err_kind want;
         const char *says;
     } rows[] = {
-        {404, DC_NOT_FOUND, "check the url"}, {410, DC_NOT_FOUND, "410"},
-        {401, DC_DENIED, "credentials"},      {403, DC_DENIED, "credentials"},
-        {400, DC_BAD_INPUT, "expected 200"},  {204, DC_BAD_INPUT, "204"},
+        {404, DC_NOT_FOUND, "404 (not found)"},  {410, DC_NOT_FOUND, "410"},
+        {401, DC_DENIED, "401 (access denied)"}, {403, DC_DENIED, "403 (access denied)"},
+        {400, DC_BAD_INPUT, "expected 200"},     {204, DC_BAD_INPUT, "204"},
     };
     const struct t_place *p = *state;
     struct t_fill t;

@@ -14,6 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/err.h"
 #include "lib/image.h"
 #include "net/http.h"
 
@@ -185,8 +186,8 @@ static void an_unknown_ca_is_refused(void **state)
     struct t_fill f;
 
     t_fill_run(&f, &spec, DC_DENIED);
-    assert_non_null(strstr(f.err.msg, "give the CA"));
-    assert_non_null(strstr(f.err.msg, "--ca-file (decant copy) or certConfigMap (Import)"));
+    assert_non_null(strstr(f.err.msg, "its CA is unknown"));
+    assert_int_equal(dc_err_problem(&f.err), DC_PROBLEM_UNTRUSTED_CA);
     assert_int_equal(f.progress.retries, 0);
     assert_int_equal(access(t->target, F_OK), -1);
 }

@@ -15,7 +15,8 @@
 #include "archive/file_readback.h"
 #include "archive/meta.h"
 #include "archive/overrides.h"
-#include "base/advice.h"
+
+#include "base/err.h"
 #include "base/num.h"
 #include "base/system/files.h"
 #include "decant/cleanup.h"
@@ -313,9 +314,8 @@ static int entry_node(struct unpack *u, const char *path, struct archive_entry *
                       struct dc_err *err)
 {
     if (!u->options->device_nodes)
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "a device node or fifo; to create them, use " DC_OPTION_OR_FIELD(
-                           "--device-nodes", "deviceNodes: create"));
+        return dc_with_problem(err, DEVICE_NODES,
+                               dc_fail(err, DC_UNSUPPORTED, 0, "a device node or fifo"));
     if (tree_make_node(u->tree, path, archive_entry_filetype(e), archive_entry_rdev(e), err) !=
         0)
         return -1;

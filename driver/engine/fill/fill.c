@@ -195,10 +195,9 @@ static int check_checksum(struct dc_fill *f)
     /* A digest that has resumed includes bytes of what may have been another version. */
     f->verify.doubts =
         f->checkpoint.resumed > 0 && !f->checkpoint.rechecks && f->source.validators[0];
-    (void)dc_fail(&f->err, DC_CORRUPT, 0,
-                  "the checksum of the source is %s, expected %s; check the source, or the "
-                  "checksum that was given%s",
+    (void)dc_fail(&f->err, DC_CORRUPT, 0, "the checksum of the source is %s, expected %s%s",
                   f->report.digest, wanted, packed);
+    (void)dc_err_set_problem(&f->err, DC_PROBLEM_CHECKSUM);
     return dc_err_set_checksum_differs(&f->err);
 }
 

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/advice.h"
+#include "base/err.h"
 #include "base/num.h"
 #include "base/text/plain_text.h"
 #include "decode/decode.h"
@@ -373,10 +374,10 @@ static int text_refuse(const char *head, size_t len, struct dc_err *err)
             line[n++] = ' ';
     }
     line[n] = '\0';
-    return dc_fail(err, DC_BAD_INPUT, 0,
-                   "the source is text, not a disk image; check that it is the right file. It "
-                   "begins with: %s",
-                   line);
+    return dc_with_problem(err, ORDINARY_FILE,
+                           dc_fail(err, DC_BAD_INPUT, 0,
+                                   "the source is text, not a disk image. It begins with: %s",
+                                   line));
 }
 
 /* Files that come with a disk, by what stands near their start. NULL: it is none of them. */
@@ -414,10 +415,9 @@ int dc_format_check(const struct dc_source_info *info, const void *head, size_t 
                     : text_refuse(head, len, err);
     }
     if (strcmp(info->format, WEB_PAGE) == 0)
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "the server sent a web page, not a disk image; check the url: it may lead "
-            "to a login, a listing or a download page");
+        return dc_with_problem(
+            err, URL,
+            dc_fail(err, DC_BAD_INPUT, 0, "the server sent a web page, not a disk image"));
 
     const struct magic *m = magic_named(info->format);
     if (!m->what)

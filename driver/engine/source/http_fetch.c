@@ -78,9 +78,11 @@ static void http_fail(struct source_http *s, const struct dc_err *err)
     s->state = HTTP_FAILED;
     s->err = *err;
     if (dc_err_http_status(err) == 403 && has_existed(s) && !s->object &&
-        !s->options.registry && !s->spec.spec.single_request)
+        !s->options.registry && !s->spec.spec.single_request) {
+        (void)dc_err_set_problem(&s->err, DC_PROBLEM_NONE);
         dc_err_append(&s->err, ". The URL worked before, so it may have expired; a one-time "
                                "link needs singleRequest (Import) or --single-request");
+    }
     source_http_wake(s);
 }
 
@@ -436,18 +438,6 @@ static void http_move(struct source_http *s)
     ask_elsewhere(s);
 }
 
-/* The advice to give a CA is for others, too: here it can say where. */
-static void advise_ca(struct dc_err *why)
-{
-    const struct dc_err given = *why;
-
-    if (given.sys != DC_HTTP_UNTRUSTED)
-        return;
-    dc_err_clear(why);
-    (void)dc_fail(why, given.kind, 0,
-                  "%s, with --ca-file (decant copy) or certConfigMap (Import)", given.msg);
-}
-
 static void on_done(void *arg, int status, const struct dc_err *err)
 {
     struct source_http *s = arg;
@@ -475,7 +465,7 @@ static void on_done(void *arg, int status, const struct dc_err *err)
     }
     if (s->err.kind != DC_OK || err->kind == DC_TIMEOUT || s->got == s->got_before)
         dc_http_leave_mirror(s->http);
-    advise_ca(&why);
+
     bool refused = s->redirected && s->err.kind != DC_OK;
     check_other_connections(s);
     bool busy = (s->others > 0 || s->src.known) && !s->object && !s->options.denial_is_final &&

@@ -57,20 +57,23 @@ static int status_check(const struct dc_http_head *head, const struct http_wish 
     if (status == 200 || status == 206)
         return 0;
     if (status == 404 || status == 410)
-        return dc_fail_http(err, DC_NOT_FOUND, status,
-                            "%s answers %d (not found); check the url", wish->name, status);
+        return dc_with_problem(err, URL,
+                               dc_fail_http(err, DC_NOT_FOUND, status,
+                                            "%s answers %d (not found)", wish->name, status));
     if (status == 401 || status == 403 || status == 407)
-        return dc_fail_http(err, DC_DENIED, status,
-                            "%s answers %d (access denied); check the url and the credentials",
-                            wish->name, status);
+        return dc_with_problem(err, CREDENTIALS,
+                               dc_fail_http(err, DC_DENIED, status,
+                                            "%s answers %d (access denied)", wish->name,
+                                            status));
     if (status == 412) /* RFC 9110 section 13.1.1: what If-Match has named is gone */
         return dc_fail_http(err, DC_CHANGED, status, "%s has changed", wish->name);
     if (status == 408 || status == 429 || (status >= 500 && status != 501 && status != 505))
         return dc_fail_http(err, DC_REMOTE, status,
                             "%s answers %d; the server cannot serve it now", wish->name,
                             status);
-    return dc_fail_http(err, DC_BAD_INPUT, status, "%s answers %d, expected 200; check the url",
-                        wish->name, status);
+    return dc_with_problem(err, URL,
+                           dc_fail_http(err, DC_BAD_INPUT, status,
+                                        "%s answers %d, expected 200", wish->name, status));
 }
 
 /*

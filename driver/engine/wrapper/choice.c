@@ -6,15 +6,13 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/advice.h"
+#include "base/err.h"
 #include "base/text/text.h"
 #include "registry/disk_name.h"
 #include "wrapper/extent_name.h"
 
 /* Archives with a disk hold a few files beside it; a root file system holds thousands. */
 enum { FILES_MOST = 256 };
-
-#define UNPACK DC_OPTION_OR_FIELD("--content archive", "contentType: archive")
 
 static void add_name(struct wrapper_choice *c, const char *path)
 {
@@ -143,10 +141,12 @@ static int add_file(struct wrapper_choice *c, const char *path, uint64_t bytes, 
     *ret |= c->is_one_iso;
     if (named || c->disks > 0 || c->files < FILES_MOST)
         return 0;
-    return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the archive has %zu files or more, and no disk image among them: %s, ...; "
-                   "to unpack it, use " UNPACK,
-                   c->files, c->names);
+    return dc_with_problem(
+        err, ARCHIVE,
+        dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "the archive has %zu files or more, and no disk image among them: %s and others",
+            c->files, c->names));
 }
 
 /* The first chunk of a file stands for all of it, unless a chunk is asked for. */
@@ -201,8 +201,10 @@ int choice_check(const struct wrapper_choice *c, const char *what, struct dc_err
                        "the %s is a container image; to read the disk in it, give "
                        "oci-archive:PATH (decant copy), or push it to a registry (Import)",
                        what);
-    return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the %s has no disk image, by names such as .img, .qcow2 or .vmdk, only: "
-                   "%s%s; " DC_NAME_ONE ", or unpack all with " UNPACK,
-                   what, c->names, more);
+    return dc_with_problem(
+        err, ARCHIVE,
+        dc_fail(err, DC_UNSUPPORTED, 0,
+                "the %s has no disk image, by names such as .img, .qcow2 or .vmdk, only: "
+                "%s%s",
+                what, c->names, more));
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/advice.h"
 #include "base/crypto/digest.h"
 #include "base/num.h"
 #include "base/system/files.h"
@@ -411,6 +412,7 @@ enum dc_upload_next dc_upload_over(struct dc_upload *u, struct dc_err *err)
     u->noted = u->noted && next == DC_UPLOAD_ENDS;
     if (next == DC_UPLOAD_AWAITS && !u->left) {
         u->problem = *err;
+        dc_err_advise(&u->problem, DC_FOR_UPLOAD);
         u->sender[0] = '\0';
         u->run++; /* the next one begins with the next upload: who waits for this one's end is told */
         dc_monitor_wake_all(&all->monitor);

@@ -44,10 +44,9 @@ static const struct {
      "these credentials may not read it, or there is no such object; allow s3:GetObject, or "
      "check the url",
      "it is not public, or there is no such object; give credentials, or check the url"},
-    {"InvalidAccessKeyId", DC_DENIED,
-     "the server does not know the access key ID; check accessKeyId", NULL},
-    {"SignatureDoesNotMatch", DC_DENIED,
-     "the secret key is not the one of the access key ID; check secretKey", NULL},
+    {"InvalidAccessKeyId", DC_DENIED, "the server does not know the access key ID", NULL},
+    {"SignatureDoesNotMatch", DC_DENIED, "the secret key does not match the access key ID",
+     NULL},
     /* Temporary keys are usually replaced in time, and the next attempt reads the Secret again. */
     {"ExpiredToken", DC_UNAVAILABLE,
      "the session token has expired; put new keys where these came from", NULL},
@@ -103,6 +102,9 @@ void dc_refusal_explain(const struct dc_refusal *r, const char *name, bool login
             !login && meanings[i].anonymous ? meanings[i].anonymous : meanings[i].text;
         (void)dc_fail_http(err, meanings[i].kind, status, "%s: %s (%s: %s)", name, text,
                            r->code, r->message);
+        if (strcmp(r->code, "InvalidAccessKeyId") == 0 ||
+            strcmp(r->code, "SignatureDoesNotMatch") == 0)
+            (void)dc_err_set_problem(err, DC_PROBLEM_CREDENTIALS);
         return;
     }
     (void)dc_fail_http(err, by_status.kind, status, "%s: the server refuses: %s: %s", name,

@@ -171,8 +171,6 @@ struct dc_http_spec {
 
 /* err->sys of what does not get better within seconds: an unknown host, redirects without end. */
 #define DC_HTTP_LASTING ENXIO
-/* err->sys: the server's certificate is of a CA that is not trusted. */
-#define DC_HTTP_UNTRUSTED EKEYREJECTED
 /* err->sys: what has answered is not TLS. */
 #define DC_HTTP_NO_TLS EPROTONOSUPPORT
 

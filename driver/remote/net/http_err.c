@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/err.h"
 #include "base/num.h"
 #include "net/http.h"
 
@@ -23,7 +24,7 @@ static const struct {
     {CURLE_GOT_NOTHING, DC_REMOTE, "the server closed the connection without an answer"},
     {CURLE_OUT_OF_MEMORY, DC_NO_MEMORY, "out of memory"},
     {CURLE_PEER_FAILED_VERIFICATION, DC_DENIED,
-     "the server's certificate is not trusted; give the CA that signed it"},
+     "the server's certificate is not trusted, because its CA is unknown"},
     {CURLE_SSL_CACERT_BADFILE, DC_BAD_INPUT,
      "the CA certificates cannot be read; expected PEM"},
     {CURLE_SSL_CERTPROBLEM, DC_BAD_INPUT,
@@ -80,7 +81,7 @@ void http_err_set(struct dc_err *err, CURLcode rc, const char *name, const char 
         if (rc == CURLE_COULDNT_RESOLVE_HOST)
             err->sys = DC_HTTP_LASTING; /* its text would say no more */
         if (rc == CURLE_PEER_FAILED_VERIFICATION && !hint)
-            err->sys = DC_HTTP_UNTRUSTED;
+            (void)dc_err_set_problem(err, DC_PROBLEM_UNTRUSTED_CA);
         if (rc == CURLE_SSL_CONNECT_ERROR && strstr(what, "wrong version number"))
             err->sys = DC_HTTP_NO_TLS; /* OpenSSL's words */
         return;

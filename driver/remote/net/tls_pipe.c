@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/err.h"
 #include "base/system/broker.h"
 #include "decant/cleanup.h"
 #include "net/ca_bundle.h"
@@ -75,10 +76,10 @@ static int handshake(struct dc_tls_pipe *p, const struct dc_tls_trust *t, struct
         return 0;
     long wrong = SSL_get_verify_result(p->ssl);
     if (wrong != X509_V_OK && !t->insecure)
-        return dc_fail(err, DC_DENIED, 0,
-                       "the certificate of %s is not trusted: %s; give the authority that has "
-                       "signed it with --ca-file (decant copy) or certConfigMap (Import)",
-                       t->host, X509_verify_cert_error_string(wrong));
+        return dc_with_problem(err, UNTRUSTED_CA,
+                               dc_fail(err, DC_DENIED, 0,
+                                       "the certificate of %s is not trusted: %s", t->host,
+                                       X509_verify_cert_error_string(wrong)));
     const char *why = ERR_reason_error_string(ERR_peek_last_error());
     return dc_fail(err, DC_REMOTE, 0, "TLS with %s fails: %s", t->host,
                    why ? why : "the connection was closed");

@@ -115,27 +115,29 @@ static int check_status(const struct dc_registry_client *c, struct dc_err *err)
     if (status == 200)
         return 0;
     if (status == 404)
-        return dc_fail_http(err, DC_NOT_FOUND, status,
-                            "the registry has no image %s; check its name and tag", image);
+        return dc_with_problem(
+            err, URL,
+            dc_fail_http(err, DC_NOT_FOUND, status, "the registry has no image %s", image));
     if ((status == 401 || status == 403) && c->asked == ASKED_FOREIGN_TOKEN)
         return fail_foreign_denial(image, c->foreign.url, status, err);
     if (status == 401 && c->asked == ASKED_DOCUMENT && c->call.foreign_url)
         return fail_foreign_denial(image, c->call.foreign_url, status, err);
     if ((status == 401 || status == 403) && user) {
-        (void)dc_fail_http(
-            err, DC_DENIED, status,
-            "%s: the registry denies access to the user %.64s (%d); check the user "
-            "name, the password and the permissions",
-            image, user, status);
+        (void)dc_with_problem(
+            err, CREDENTIALS,
+            dc_fail_http(err, DC_DENIED, status,
+                         "%s: the registry denies access to the user %.64s (%d)", image, user,
+                         status));
         dc_explain_pasted_key(user, c->access.password, err);
         return -1;
     }
     if (status == 401 || status == 403)
-        return dc_fail_http(
-            err, DC_DENIED, status,
-            "%s: the registry denies access without a login (%d), or has no such "
-            "image; give a user name and password, or check the name",
-            image, status);
+        return dc_with_problem(
+            err, CREDENTIALS,
+            dc_fail_http(
+                err, DC_DENIED, status,
+                "%s: the registry denies access without credentials (%d), or has no such image",
+                image, status));
     if (status == 408 || status == 429 || status >= 500)
         return dc_fail_http(err, DC_REMOTE, status,
                             "%s: the registry answers %d and cannot serve it now", image,

@@ -543,6 +543,8 @@ static void observe_source(struct dc_view *view, const struct dc_entry *e,
         .generation = dc_json_int(s->source, "metadata.generation"),
         .refusal = refusal,
         .node_pulls = dc_source_node_pulls(json_object_get(s->source, "spec")),
+        .secret =
+            dc_json_str(dc_import_source(json_object_get(s->source, "spec")), "secretRef"),
         .lists = dc_import_has_listing(json_object_get(s->source, "spec")),
         .single_request = dc_source_is_single_request(json_object_get(s->source, "spec")),
         .backup = {.wanted = dc_json_at(s->source, "spec.backup") != NULL,

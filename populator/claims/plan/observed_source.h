@@ -11,6 +11,7 @@ struct dc_cause {
     enum dc_remedy remedy; /* DC_REMEDY_NONE: the one that goes with the reason */
     int http_status;
     bool checksum_differs;
+    enum dc_problem problem;
 };
 
 struct dc_obs_source {
@@ -22,6 +23,7 @@ struct dc_obs_source {
     bool lists; /* its probe lists the files of a bucket or a hub, which may take an hour */
     /* The URL may be a one-time link, so the source is never probed. */
     bool single_request;
+    const char *secret; /* its secretRef, or NULL */
     /* Of spec.backup, once the probe has chosen. */
     struct {
         bool wanted;

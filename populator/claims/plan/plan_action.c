@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/advice.h"
 #include "base/crypto/hash.h"
 #include "base/num.h"
 #include "base/text/text.h"
@@ -177,39 +178,30 @@ static const char *advise_on_one_time_link(enum dc_remedy remedy, struct dc_caus
 void plan_report_remedy(const struct dc_observed *o, const char *reason, const char *message,
                         struct dc_cause cause, struct dc_action *a)
 {
-    /* What of an Import is to be corrected; NULL: the claim's size or class. */
-    static const char *const advice[] = {
-        [DC_REMEDY_SOURCE] = "the file, or the url",
-        [DC_REMEDY_ACCESS] =
-            "the url, the login (secretRef or serviceAccountName), or the certConfigMap",
-        [DC_REMEDY_SPEC] = "the file, or the spec",
-        [DC_REMEDY_CONTENT] = "the file, or any checksum or exact size in the spec",
-        [DC_REMEDY_LARGER_VOLUME] = NULL,
-        [DC_REMEDY_STORAGE] = NULL,
-    };
-    const char *kind = o->claim.source_kind, *name = o->claim.source_name;
+    const char *name = o->claim.source_name;
+    const struct dc_audience audience = {DC_FOR_IMPORT, name, o->source.secret};
     const enum dc_remedy remedy = find_remedy(reason, false);
-    const char *what = advice[remedy];
-    bool import = plan_same(kind, "Import");
+    char advice[DC_ADVICE_SIZE] = "";
 
+    if (plan_same(o->claim.source_kind, "Import"))
+        (void)dc_advise(cause.problem, audience, advice);
     if (o->source.single_request)
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, reason,
                     "%.300s. %s set spec.http.url in Import %s to a new link", message,
                     advise_on_one_time_link(remedy, cause), name);
-    else if (remedy == DC_REMEDY_STORAGE)
+    else if (remedy == DC_REMEDY_LARGER_VOLUME)
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, reason,
-                    "%.400s; use another storage class, or correct the storage and annotate "
-                    "the claim with populator.cdi.kubevirt.io/retry",
-                    message);
-    else if (!what)
+                    "%.400s; recreate the PVC with a larger size", message);
+    else if (advice[0])
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, reason,
-                    "%.400s; delete the claim and make it again with a larger size", message);
+                    "%.400s%s; Decant then retries", message, advice);
+    else if (o->cache.own) /* Users cannot retry the PVC of a cached volume. */
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, reason, "%s", message);
     else
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, reason,
-                    "%.300s; correct %s%s %s%s; to start over, change that %s or annotate the "
-                    "claim with populator.cdi.kubevirt.io/retry",
-                    message, import ? what : "", import ? " of Import" : kind, name,
-                    import ? "" : " or what it brings", kind);
+                    "%.400s. Once %s is fixed, run: kubectl decant retry %s -n %s", message,
+                    remedy == DC_REMEDY_STORAGE ? "the storage" : "this", o->claim.name,
+                    o->claim.ns);
     plan_add_error(a, message, cause);
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/advice.h"
 #include "base/num.h"
 #include "base/text/secret_text.h"
 #include "bucket/object_url.h"
@@ -198,8 +199,10 @@ enum copy_exit backups_end(struct backups_store *store, const struct dc_err *err
     const enum copy_exit code =
         store->code != COPY_EXIT_OK ? store->code : copy_exit_of(err, "");
 
+    struct dc_err shown = *err;
+    dc_err_advise(&shown, DC_FOR_LOCAL_COMMAND);
     if (err->kind != DC_OK)
-        copy_line(stderr, "decant backups %s: %s", store->command, err->msg);
+        copy_line(stderr, "decant backups %s: %s", store->command, shown.msg);
     if (code == COPY_EXIT_SOURCE)
         copy_source_explain(&store->login, err);
     backups_disconnect(store);

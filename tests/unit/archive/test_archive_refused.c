@@ -116,7 +116,7 @@ static const struct row {
     {"block device",
      {{.name = "sda", .type = '4', .major = 8}},
      DC_UNSUPPORTED,
-     "--device-nodes (decant copy) or deviceNodes: create (Import, Upload)"},
+     "a device node or fifo"},
     {"fifo", {{.name = "p", .type = '6'}}, DC_UNSUPPORTED, "a device node or fifo"},
 };
 

@@ -25,9 +25,9 @@ static void certificates(void **state)
          "is for another name"},
         {"SSL certificate problem: certificate has expired", "has expired"},
         {"SSL certificate problem: certificate is not yet valid", "not valid yet"},
-        {"SSL certificate problem: self-signed certificate", "give the CA that signed it"},
+        {"SSL certificate problem: self-signed certificate", "its CA is unknown"},
         {"SSL certificate problem: unable to get local issuer certificate",
-         "give the CA that signed it"},
+         "its CA is unknown"},
     };
 
     (void)state;

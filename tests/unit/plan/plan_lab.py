@@ -42,7 +42,7 @@ class Lab:
         self.flags = flags
         base = [
             compile_object(TOP / "driver/base" / name, self.dir / f"base-{pathlib.Path(name).name}.o", "-O1", *ONLY_USED)
-            for name in ("time/backoff.c", "volume/claim_size.c", "err.c", "num.c", "text/text.c")
+            for name in ("time/backoff.c", "volume/claim_size.c", "advice.c", "err.c", "num.c", "text/text.c")
         ]
         self.objects = {s.name: compile_object(s, self.dir / f"{s.stem}.o", *flags) for s in sources()}
         self.base = base

@@ -6,6 +6,7 @@
 #include "plan/observed.h"
 #include "plan/observed_source.h"
 #include "plan/plan.h"
+#include "plan/steps.h"
 #include "plan_fixture.h"
 
 static void miss_secret(struct dc_observed *o, bool of_volume, unsigned tries)
@@ -336,29 +337,29 @@ static const struct {
     enum dc_err_kind kind;
     const char *correct; /* a person has to, and the message names it; NULL: it passes */
 } decisions[] = {
-    {DC_BAD_INPUT, "correct the file, or the url of Import image"},
-    {DC_NOT_FOUND, "correct the file, or the url of Import image"},
+    {DC_BAD_INPUT, "Once this is fixed, run: kubectl decant retry "},
+    {DC_NOT_FOUND, "Once this is fixed, run: kubectl decant retry "},
     {DC_EXISTS, NULL},
-    {DC_DENIED, "(secretRef or serviceAccountName)"},
+    {DC_DENIED, "Once this is fixed, run: kubectl decant retry "},
     {DC_NO_MEMORY, NULL},
     {DC_EXHAUSTED, NULL},
     {DC_FENCED, NULL},
     {DC_PRECONDITION, NULL},
     {DC_BUSY, NULL},
-    {DC_NO_SPACE, "make it again with a larger size"},
-    {DC_UNSUPPORTED, "correct the file, or the spec of Import image"},
+    {DC_NO_SPACE, "recreate the PVC with a larger size"},
+    {DC_UNSUPPORTED, "Once this is fixed, run: kubectl decant retry "},
     {DC_INTERNAL, NULL},
     {DC_DEVICE, NULL},
     {DC_REMOTE, NULL},
     {DC_UNAVAILABLE, NULL},
-    {DC_CORRUPT, "correct the file, or any checksum or exact size in the spec of Import image"},
+    {DC_CORRUPT, "Once this is fixed, run: kubectl decant retry "},
     {DC_CHANGED, NULL},
     {DC_CANCELLED, NULL},
     {DC_TIMEOUT, NULL},
     {DC_RESTARTED, NULL},
     {DC_NOT_REPLAYED, NULL},
-    {DC_NOT_EMPTY, "use another storage class"},
-    {DC_TARGET_DENIED, "use another storage class"},
+    {DC_NOT_EMPTY, "Once the storage is fixed"},
+    {DC_TARGET_DENIED, "Once the storage is fixed"},
 };
 
 static void check_decision(const struct dc_observed *o, const char *correct)
@@ -405,12 +406,33 @@ static void test_decisions(void **state)
     }
 }
 
+static void test_one_remedy(void **state)
+{
+    struct dc_cause cause = {.problem = DC_PROBLEM_CREDENTIALS};
+    struct dc_observed o;
+    struct dc_action a = {0};
+
+    (void)state;
+    at_failed(&o);
+    o.source.secret = "web";
+    plan_report_remedy(&o, "AccessDenied", "401", cause, &a);
+    assert_string_equal(a.report.message,
+                        "401. Fix the credentials in Secret web; Decant then retries");
+    cause.problem = DC_PROBLEM_URL;
+    plan_report_remedy(&o, "SourceNotFound", "404", cause, &a);
+    assert_string_equal(a.report.message,
+                        "404. Fix the URL in Import image; Decant then retries");
+    o.cache.own = true;
+    plan_report_remedy(&o, "Unsupported", "convert it", (struct dc_cause){0}, &a);
+    assert_string_equal(a.report.message, "convert it");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_pauses), cmocka_unit_test(test_decisions),
         cmocka_unit_test(test_table),  cmocka_unit_test(test_generation),
-        cmocka_unit_test(test_waits),
+        cmocka_unit_test(test_waits),  cmocka_unit_test(test_one_remedy),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -211,7 +211,7 @@ static void windows_that_are_not_served(void **state)
          {.status = 416, .headers = "Content-Range: bytes */5\r\n", .body = ""},
          DC_CHANGED,
          "and has 5"},
-        {"gone", {.status = 404, .body = ""}, DC_NOT_FOUND, "check the url"},
+        {"gone", {.status = 404, .body = ""}, DC_NOT_FOUND, "404 (not found)"},
     };
 
     (void)state;

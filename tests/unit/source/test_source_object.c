@@ -203,7 +203,10 @@ static void refusals_say_why(void **state)
         size_t requests;
     } rows[] = {
         {{.status = 404, XML("NoSuchKey")}, DC_NOT_FOUND, "no such object", 1},
-        {{.status = 403, XML("SignatureDoesNotMatch")}, DC_DENIED, "check secretKey", 1},
+        {{.status = 403, XML("SignatureDoesNotMatch")},
+         DC_DENIED,
+         "secret key does not match",
+         1},
         {{.status = 403, .headers = "x-amz-bucket-region: us-east-1\r\n", XML("AccessDenied")},
          DC_DENIED,
          "may not read it",

@@ -293,7 +293,7 @@ static void with_a_password(void **state)
         if (n == 0)
             asked(s, 3, "Authorization: Basic bWU6c2VjcmV0", true);
         else
-            assert_non_null(strstr(t.err.msg, n == 1 ? "the user me" : "without a login"));
+            assert_non_null(strstr(t.err.msg, n == 1 ? "the user me" : "without credentials"));
         t_pull_close(&t);
         t_server_stop(s);
     }

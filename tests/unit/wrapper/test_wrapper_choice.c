@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "base/err.h"
 #include "base/num.h"
 #include "registry/disk_name.h"
 #include "wrapper/choice.h"
@@ -33,10 +34,7 @@ static void chooses(void **state)
          NULL,
          NULL,
          {"tar holds several disks: a.img, b.vhdx;", "--disk", "Import"}},
-        {"install.iso x.gz",
-         NULL,
-         NULL,
-         {"only: install.iso, x.gz;", "--disk", "--content archive"}},
+        {"install.iso x.gz", NULL, NULL, {"only: install.iso, x.gz"}},
         {LONG LONG LONG "a.iso b", NULL, NULL, {"only: ...nnn", "/a.iso and 1 more"}},
         {"oci-layout blobs/sha256/1", NULL, NULL, {"oci-archive:PATH"}},
         {".img", NULL, NULL, {"no disk image"}}, /* a hidden file without a name */
@@ -150,7 +148,7 @@ static void many_files_are_no_disk(void **state)
     }
     assert_in_range(n, 100, 1000);
     assert_non_null(strstr(err.msg, "usr/share/file1, "));
-    assert_non_null(strstr(err.msg, "contentType: archive"));
+    assert_int_equal(dc_err_problem(&err), DC_PROBLEM_ARCHIVE);
 }
 
 int main(void)
