@@ -10,6 +10,7 @@
 
 #include "age/keys.h"
 #include "agents/import_kinds.h"
+#include "base/crypto/hash.h"
 #include "base/num.h"
 #include "base/text/base64.h"
 #include "base/text/buf.h"
@@ -117,6 +118,14 @@ size_t dc_volume_needs(const json_t *volume, bool copied, struct dc_need ret[DC_
                                         .ns = dc_json_str(ref, "namespace")};
     }
     return n;
+}
+
+void dc_add_secret_version(char versions[DC_VERSIONS_SIZE], const json_t *object)
+{
+    const unsigned long long hash = dc_hash_add_field(
+        dc_hash_text(versions), dc_json_text_or_empty(object, "metadata.resourceVersion"));
+
+    (void)snprintf(versions, DC_VERSIONS_SIZE, "%016llx", hash);
 }
 
 /* --- Docker configurations --- */

@@ -93,6 +93,10 @@ struct dc_login;
 int dc_credentials_take_login(struct dc_credentials *c, size_t folder,
                               const struct dc_login *login, struct dc_err *err);
 
+/* Update a hash of the versions of Secrets and ConfigMaps, which starts as "". It reveals no data. */
+#define DC_VERSIONS_SIZE 17
+void dc_add_secret_version(char versions[DC_VERSIONS_SIZE], const json_t *object);
+
 #define DC_DOCKER_KEY ".dockerconfigjson" /* of Secret.data */
 
 /*

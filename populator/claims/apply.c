@@ -114,7 +114,8 @@ static void finish_action(struct dc_action_run *run)
 
 bool dc_take_answers(struct dc_action_run *run)
 {
-    enum dc_step step = (enum dc_step)run->view->step;
+    enum dc_step step =
+        run->view->step == DC_STEP_POLL_SECRETS ? DC_STEP_NONE : (enum dc_step)run->view->step;
     const struct dc_agent_answer *answer = dc_agent_answer(run->view);
     /* Their actions judge what was refused. */
     bool tolerant =

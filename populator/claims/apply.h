@@ -23,6 +23,9 @@ enum dc_step {
     DC_STEP_CHECKS,      /* before the rebind: what the caches say is read again */
     DC_STEP_LABELS,      /* ... and the claim gets the labels of its image */
     DC_STEP_HANDOVER,    /* An agent records that the volume goes to its user. */
+
+    /* Not part of an action: see claims/secret_changes.h. */
+    DC_STEP_POLL_SECRETS,
 };
 
 /* One reconcile of a claim or an Import. */

@@ -31,6 +31,7 @@
 #include "claims/listings.h"
 #include "claims/pinned_version.h"
 #include "claims/probe.h"
+#include "claims/secret_changes.h"
 #include "claims/zeroing.h"
 #include "observe/evidence.h"
 #include "rpc/fill_error.h"
@@ -128,6 +129,7 @@ void dc_run_read_secrets(struct dc_action_run *run)
         answered = run->view->answers[i].answer != DC_KUBE_UNKNOWN;
     if (answered) {
         take_secrets(run, needs, n);
+        dc_record_secret_versions(run);
         dc_claims_metrics_action(run->claims->metrics, DC_ACT_READ_SECRETS, true);
         dc_plan_again(run);
         return;

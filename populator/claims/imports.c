@@ -8,6 +8,7 @@
 #include "claims/apply.h"
 #include "claims/listings.h"
 #include "claims/probe.h"
+#include "claims/secret_changes.h"
 #include "decant/log.h"
 #include "observe/observe.h"
 #include "runtime/frame/health.h"
@@ -23,6 +24,7 @@ struct import {
     int64_t generation;             /* ... of which spec */
     char claim[DC_UID_SIZE];        /* the last one that has asked for a probe of its own */
     char *uncounted; /* a text: the validator of layers that a claim has found, and not read */
+    bool has_new_secrets; /* since the probe that failed */
 };
 
 /* How long what its own probe has found still serves claims; 0: not any more, or nothing was found. */
@@ -163,19 +165,39 @@ static void keep_own_findings(struct import *i)
     if (dc_probe_copy(&i->found, &i->entry.probe))
         i->generation = i->entry.source_generation;
     free(dc_steal(i->uncounted));
+    i->has_new_secrets = false;
     dc_secrets_forget(&i->entry.secrets); /* nothing else needs them */
+}
+
+static bool awaits_secrets(const json_t *import)
+{
+    return dc_import_is_refused(import) &&
+           dc_secrets_may_fix(import, dc_json_text_or_empty(import, "status.error.reason"));
+}
+
+static void poll_secrets(struct dc_action_run *run, struct import *i)
+{
+    if (!dc_poll_secrets(run))
+        return;
+    i->has_new_secrets = true;
+    dc_probe_forget(&i->found);
+    dc_probe_forget(&i->entry.probe);
+    dc_plan_again(run);
 }
 
 static void probe_import(struct dc_action_run *run, const json_t *import, struct import *i)
 {
     const struct dc_entry *claim = dc_find_claim(run->claims, i->claim);
     uint64_t rest_ms = fresh_ms(&i->entry.probe, run->view->now_ms);
+    const bool is_due = stays_due(import, run->out) || is_outdated(import, i) ||
+                        (i->has_new_secrets && awaits_secrets(import));
     struct dc_action action;
 
     if (rest_ms > 0) {
         dc_wake_in(run->out, rest_ms);
-    } else if (run->view->config->release ||
-               !(stays_due(import, run->out) || is_outdated(import, i))) {
+    } else if (!is_due && !run->view->config->release && awaits_secrets(import)) {
+        poll_secrets(run, i);
+    } else if (!is_due || run->view->config->release) {
         rest_ms = listed_ms(i, i->entry.source_generation, run->view->now_ms);
         run->out->forget = rest_ms == 0;
         dc_wake_in(run->out, rest_ms);
@@ -224,7 +246,7 @@ static void reconcile_import(struct dc_view *view, const json_t *import, void *s
 
 static bool select_due(const struct dc_runtime_config *config, const json_t *import)
 {
-    return !config->release && dc_import_is_due(import);
+    return !config->release && (dc_import_is_due(import) || awaits_secrets(import));
 }
 
 static void clear_import(void *context, void *state)

@@ -25,6 +25,7 @@
 #include "claims/listings.h"
 #include "claims/population.h"
 #include "claims/probe.h"
+#include "claims/secret_changes.h"
 #include "claims/uploads.h"
 #include "claims/worker_share.h"
 #include "claims/zeroing.h"
@@ -251,6 +252,8 @@ static void plan_claim(struct dc_action_run *run, struct dc_observation *s)
     dc_apply_action(run, &action);
     if (run->step == DC_STEP_NONE && run->out->step != DC_STEP_NONE)
         log_action(e, &action);
+    if (action.kind == DC_ACT_REST && dc_claim_awaits_secrets(s, &action))
+        dc_retry_on_secret_change(run);
 }
 
 static void reconcile_claim(struct dc_view *view, const json_t *claim, void *state,

@@ -57,6 +57,10 @@ void probe_fairly(void);
 void withdraw_uploads(void);
 void recall_uploads(void);
 
+/* claims_mistakes.c */
+void correct_secret(void);
+void correct_secret_during_restart(void);
+
 /* claims_drivers.c */
 void clone_rounded_source(void);
 void restore_and_expand(void);

@@ -538,6 +538,8 @@ static const struct sim_scenario scenarios[] = {
     {CHECKED(spread_replicas, with_agents, 1)},
     {CHECKED(report_missing_source, with_agents, 5)},
     {CHECKED(understand_released, with_agents, 1)},
+    {CHECKED(correct_secret, with_agents, 3)},
+    {CHECKED(correct_secret_during_restart, with_agents, 1)},
     {CHECKED(send_upload, with_agents, 20), .certificates = true},
     {CHECKED(upload_by_pod, with_pods, 10), .certificates = true},
     {CHECKED(clone_by_one_snapshot, with_agents, 20)},

@@ -59,6 +59,7 @@ struct dc_entry {
     } listing;
     uint64_t share_until_ms; /* how long it may use the probe of its Import; 0: not asked yet */
     struct dc_secrets_findings secrets;
+    struct dc_secret_poll secret_poll;
     struct dc_fill_findings fill;
     struct dc_worker_findings worker;
     char unwritten[DC_UID_SIZE]; /* a hidden claim of this process that no fill has had */

@@ -9,6 +9,7 @@
 #include "plan/plan.h"
 #include "runtime/names.h"
 #include "observe/entry_text.h"
+#include "observe/secrets_findings.h"
 
 struct dc_entry;
 struct dc_fill_stream;
@@ -40,17 +41,6 @@ struct dc_probe_findings {
 
 /* How long what it has found may still be acted on; 0: not any more. */
 uint64_t dc_probe_fresh_ms(const struct dc_probe_findings *p, uint64_t now_ms);
-
-struct dc_secrets_findings {
-    enum dc_secrets_state state;
-    struct dc_credentials have;
-    char volume[DC_UID_SIZE]; /* whose secrets are in it; "": the source's alone */
-    char *problem;            /* a text */
-    bool of_volume;           /* MISSING: the driver of a volume needs it */
-    bool of_login;            /* MISSING: a ServiceAccount has got no login */
-    unsigned tries;
-    uint64_t at_ms;
-};
 
 /* The fill that was last asked for. Void when the hidden claim or the generation is another one by now. */
 struct dc_fill_findings {
