@@ -62,6 +62,17 @@ spec:
                 filesNotVerified: {type: integer, format: int64, minimum: 0, description: Number of written files for which the source provided no checksum.}
                 rate: {type: string, maxLength: 32, description: Current transfer rate.}
                 node: {type: string, maxLength: 253, description: Node on which the volume is populated.}
+                failedWith:
+                  type: object
+                  description: >-
+                    In the phase Failed, the inputs of the attempt that failed. If they have changed since, a new
+                    attempt is about to start.
+                  properties:
+                    retry: {type: string, description: Value of the PVC's retry annotation.}
+                    sourceGeneration: {type: integer, format: int64, description: Generation of the data source.}
+                    secretVersions:
+                      type: string
+                      description: Hash of the resource versions of the Import's Secrets and ConfigMaps.
                 attempt:
                   type: integer
                   format: int64

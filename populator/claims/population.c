@@ -138,6 +138,15 @@ static json_t *make_error(const struct dc_status_fields *f)
     return error ? error : json_null();
 }
 
+static json_t *make_failed_with(const struct dc_status_fields *f)
+{
+    if (f->report->phase != DC_PHASE_Failed)
+        return json_null();
+    return json_pack("{ss? sI ss?}", "retry", f->facts.retry, "sourceGeneration",
+                     (json_int_t)f->facts.source_generation, "secretVersions",
+                     f->facts.secret_versions);
+}
+
 json_t *dc_status_make(const struct dc_status_fields *f)
 {
     const char *done = f->report->phase == DC_PHASE_Succeeded ? "True" : "False";
@@ -173,6 +182,7 @@ json_t *dc_status_make(const struct dc_status_fields *f)
     (void)json_object_set_new(status, "lastError", gone ? gone : json_null());
     (void)json_object_set_new(status, "failingSince", json_pack("s?", f->failing_since));
     (void)json_object_set_new(status, "error", make_error(f));
+    (void)json_object_set_new(status, "failedWith", make_failed_with(f));
     return dc_health_add(DC_KUBE_POPULATION, NULL, status, false, f->since);
 }
 

@@ -21,6 +21,10 @@ struct dc_status_facts {
     enum dc_strategy strategy; /* of a Clone */
     const char *why;           /* that strategy; static, or the observation's */
     int64_t attempt;
+
+    /* For status.failedWith. secret_versions is NULL unless a change of them starts a retry. */
+    const char *retry, *secret_versions;
+    int64_t source_generation;
 };
 
 /* From the claim's reconcile. An Event goes into *out when reason or message differ from the last one's. */

@@ -100,6 +100,11 @@ static void report_status(const struct dc_action_run *run, const struct dc_actio
         .strategy = p->exists ? p->strategy : action->strategy,
         .why = p->exists ? p->why : action->why,
         .attempt = p->exists ? p->attempt - 1 + DC_MAX(p->generation, 1) : 0,
+        .retry = s->observed.claim.retry,
+        .secret_versions = e->secret_poll.versions[0] && dc_claim_awaits_secrets(s, action)
+                               ? e->secret_poll.versions
+                               : NULL,
+        .source_generation = s->observed.source.generation,
     };
 
     if (s->claim)

@@ -8,10 +8,11 @@
 #include "base/time/clock.h"
 #include "cli/claims.h"
 #include "cli/manifests.h"
+#include "cli/stale_failure.h"
 #include "cli/wait.h"
 #include "kube/object.h"
 
-/* A retry that fails in exactly the same way may leave the Population unchanged. */
+/* Older controllers do not set status.failedWith, so a repeated failure can look like the last. */
 #define STALE_NS (CLI_FIRST_REPORT_S * DC_NS_PER_S)
 
 /* --- Waiting --- */
@@ -26,6 +27,16 @@ static const char *identify_failure(const json_t *population, char ret[CLI_FAILU
                                      cli_get_condition(population, "Populated"), "reason")
                                : dc_json_text_or_empty(population, "metadata.resourceVersion"));
     return ret;
+}
+
+static bool is_stale(struct cli_population *p, const json_t *claim, const json_t *population)
+{
+    char failure[CLI_FAILURE_ID_SIZE];
+
+    if (dc_json_at(population, "status.failedWith"))
+        return cli_failure_is_stale(&p->session, claim, population);
+    return dc_clock_ns() < p->stale_until_ns &&
+           strcmp(identify_failure(population, failure), p->stale_failure) == 0;
 }
 
 static void describe_claim(const struct cli_claim *c, struct dc_buf *state)
@@ -79,7 +90,6 @@ static enum cli_progress check_claim(void *arg, struct dc_buf *state, struct dc_
     struct cli_population *p = arg;
     struct cli_session *s = &p->session;
     dc_autojson json_t *claim = NULL, *population = NULL;
-    char failure[CLI_FAILURE_ID_SIZE];
     struct cli_claim c;
 
     if (cli_get(s, DC_KUBE_PVC, s->settings->claim, &claim, err) != DC_KUBE_DONE ||
@@ -104,9 +114,8 @@ static enum cli_progress check_claim(void *arg, struct dc_buf *state, struct dc_
         p->stale_until_ns = 0;
         describe_claim(&c, state);
         return CLI_WAITS;
-    } else if (dc_clock_ns() < p->stale_until_ns &&
-               strcmp(identify_failure(population, failure), p->stale_failure) == 0) {
-        (void)dc_buf_adds(state, "waiting for the new attempt");
+    } else if (is_stale(p, claim, population)) {
+        (void)dc_buf_adds(state, CLI_AWAITS_ATTEMPT);
         return CLI_WAITS;
     } else {
         report_failure(s, &c, population, err);

@@ -15,6 +15,7 @@
 #include "base/time/clock.h"
 #include "cli/claims.h"
 #include "cli/cluster_session.h"
+#include "cli/stale_failure.h"
 #include "cli/text.h"
 #include "kube/watch.h"
 
@@ -238,6 +239,18 @@ static enum copy_exit watch_claims(struct cli_session *s, const struct cli_scope
     return f.code;
 }
 
+/* The same, except that a failure does not count if the user has already corrected something. */
+static enum copy_exit watch_attempts(struct cli_session *s, const struct cli_scope *place,
+                                     enum cli_output output, struct dc_err *err)
+{
+    enum copy_exit code;
+
+    do
+        code = watch_claims(s, place, output, err);
+    while (code == COPY_EXIT_WRONG && err->kind == DC_OK && cli_skip_stale_failure(s, err));
+    return s->interrupted ? COPY_EXIT_INTERRUPTED : code;
+}
+
 /* --- The command --- */
 
 /* The claims or the Populations that are asked for; *ret is a new array. */
@@ -295,7 +308,7 @@ enum copy_exit cli_status(const struct cli_settings *settings)
         };
 
         if (settings->watch)
-            code = watch_claims(&s, &place, (enum cli_output)settings->output, &err);
+            code = watch_attempts(&s, &place, (enum cli_output)settings->output, &err);
         else
             (void)print_status(&s, &place, (enum cli_output)settings->output, &err);
     }
