@@ -21,6 +21,7 @@
 #include "claims/uploads.h"
 #include "claims/used_spares.h"
 #include "claims/witnesses.h"
+#include "claims/wrong_group.h"
 #include "observe/placement.h"
 #include "runtime/frame/states.h"
 #include "runtime/process/runtime.h"
@@ -247,7 +248,7 @@ static const struct dc_reconciler *const reconcilers[] = {
     &dc_import_reconciler,        &dc_agent_check_reconciler,   &dc_front_reconciler,
     &dc_bundle_reconciler,        &dc_guard_reconciler,         &dc_release_reconciler,
     &dc_import_health_reconciler, &dc_upload_health_reconciler, &dc_released_volume_reconciler,
-    &dc_front_binding_reconciler};
+    &dc_wrong_group_reconciler,   &dc_front_binding_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",

@@ -15,6 +15,7 @@
 #include "kube/resource.h"
 #include "runtime/names.h"
 #include "runtime/storage/claim_data.h"
+#include "runtime/wrong_group.h"
 
 /* A time that is longer tells nothing. */
 #define ETA_MAX_S 360000
@@ -72,7 +73,7 @@ static bool read_bare(const json_t *claim, struct cli_claim *ret)
 {
     bool bound = dc_json_text_is(claim, "status.phase", "Bound");
 
-    if (!dc_is_our_claim(claim))
+    if (!dc_is_our_claim(claim) && !dc_claim_has_wrong_group(claim))
         return false;
     ret->phase = bound ? "Bound" : "Waiting";
     ret->percent = -1;
@@ -83,6 +84,11 @@ static bool read_bare(const json_t *claim, struct cli_claim *ret)
                    : ret->waiting_s <= CLI_FIRST_REPORT_S
                        ? "waiting for the controller"
                        : "no controller has reported on it yet; `decant doctor` says why";
+    if (!dc_is_our_claim(claim)) {
+        ret->phase = "Failed";
+        ret->reason = "InvalidSource";
+        ret->message = DC_WRONG_GROUP_MESSAGE;
+    }
     return true;
 }
 

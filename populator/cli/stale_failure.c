@@ -66,7 +66,8 @@ static enum cli_progress check_failure(void *arg, struct dc_buf *state, struct d
     (void)err; /* The user may be allowed to watch these objects, but not to get them. */
     (void)cli_get(s, DC_KUBE_PVC, s->settings->claim, &claim, &(struct dc_err){0});
     (void)cli_get(s, DC_KUBE_POPULATION, s->settings->claim, &population, &(struct dc_err){0});
-    if (population && !dc_json_text_is(population, "status.phase", "Failed"))
+    if (dc_is_our_claim(claim) && population &&
+        !dc_json_text_is(population, "status.phase", "Failed"))
         return CLI_DONE;
     if (!cli_failure_is_stale(s, claim, population))
         return skip->has_waited ? CLI_DONE : CLI_FAILED;
