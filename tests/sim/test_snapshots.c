@@ -455,6 +455,8 @@ static void hooks_are_not_allowed(void)
     await_release(s, 0);
     assert_true(is_in_phase(s, "Failed") ||
                 (has_indication(s, "HooksNotAllowed") &&
+                 strstr(sim_dump(sim_latest(s)),
+                        sim_text("rolebinding decant-hooks -n %s ", dc_namespace(s))) &&
                  !dc_json_at(sim_latest(s), "status.frozenSeconds")));
     assert_int_equal(a->freezes, 0);
 }

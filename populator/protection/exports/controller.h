@@ -95,7 +95,7 @@ void dc_ex_forget_failure(struct dc_ex_failure *f);
 /* The answer to the step's one request, if people have to hear of it; else NULL. */
 const struct dc_answer *dc_ex_find_refusal(const struct dc_view *v);
 /* The same as the failure CopyFailed, of a request that creates `what` in the export's namespace. */
-void dc_ex_note_refusal(struct dc_ex_failure *f, const struct dc_view *v, const char *what);
+void dc_ex_note_refusal(struct dc_ex_failure *f, struct dc_view *v, const char *what);
 
 /* --- For all outcomes --- */
 

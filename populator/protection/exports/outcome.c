@@ -42,7 +42,7 @@ const struct dc_answer *dc_ex_find_refusal(const struct dc_view *v)
     return a && (dc_is_refusal(v, a) || a->answer == DC_KUBE_NOT_FOUND) ? a : NULL;
 }
 
-void dc_ex_note_refusal(struct dc_ex_failure *f, const struct dc_view *v, const char *what)
+void dc_ex_note_refusal(struct dc_ex_failure *f, struct dc_view *v, const char *what)
 {
     const struct dc_answer *refusal = dc_ex_find_refusal(v);
     char text[sizeof f->text];
@@ -51,9 +51,10 @@ void dc_ex_note_refusal(struct dc_ex_failure *f, const struct dc_view *v, const 
         return;
     (void)snprintf(text, sizeof text,
                    "Decant may not create %s in this namespace. To allow it: kubectl create "
-                   "rolebinding decant-exports --clusterrole=decant-exports "
-                   "--serviceaccount=decant-system:decant-controller",
-                   what);
+                   "rolebinding decant-exports -n %s --clusterrole=decant-exports "
+                   "--serviceaccount=%s:decant-controller",
+                   what, dc_namespace(dc_view_by_uid(v, DC_KUBE_VOLUMEEXPORT, v->key)),
+                   v->config->ns);
     const bool wants_role =
         refusal->answer == DC_KUBE_DENIED && dc_kube_status_wants_role(refusal->body);
     dc_ex_note_failure(f, v, "CopyFailed", wants_role ? text : refusal->err.msg);

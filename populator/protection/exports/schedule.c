@@ -547,7 +547,7 @@ static void check_role(const struct dc_view *v, const json_t *export, const stru
 }
 
 /* Any other refusal may be of the trial alone. */
-static void note_role(const struct dc_view *v, struct state *s)
+static void note_role(struct dc_view *v, struct state *s)
 {
     if (v->answers->answer == DC_KUBE_DENIED && dc_kube_status_wants_role(v->answers->body)) {
         dc_ex_note_refusal(&s->role, v, "the temporary objects of a backup");

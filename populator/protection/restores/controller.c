@@ -304,18 +304,20 @@ static bool is_accepted(const struct state *s, const struct dc_answer *reply, bo
 }
 
 /* For the status. The log has the whole text. */
-static void note_refusal(struct dc_wr_memory *m, const struct dc_answer *reply)
+static void note_refusal(struct dc_view *v, struct dc_wr_memory *m,
+                         const struct dc_answer *reply)
 {
     if (reply->answer == DC_KUBE_INVALID)
         m->verdict = DC_WR_INVALID;
     else if (reply->answer == DC_KUBE_DENIED || reply->answer == DC_KUBE_NOT_FOUND)
         m->verdict = DC_WR_DENIED;
     if (reply->answer == DC_KUBE_DENIED && dc_kube_status_wants_role(reply->body))
-        (void)snprintf(
-            m->refusal, sizeof m->refusal,
-            "Decant may not do that in this namespace; allow it with \"kubectl create "
-            "rolebinding decant-restores --clusterrole=decant-restores "
-            "--serviceaccount=decant-system:decant-controller\"");
+        (void)snprintf(m->refusal, sizeof m->refusal,
+                       "Decant lacks permissions in this namespace. To grant them, run: "
+                       "kubectl create rolebinding decant-restores -n %s "
+                       "--clusterrole=decant-restores --serviceaccount=%s:decant-controller",
+                       dc_namespace(dc_view_by_uid(v, DC_KUBE_WORKLOADRESTORE, v->key)),
+                       v->config->ns);
     else
         (void)snprintf(m->refusal, sizeof m->refusal, "latest error: %s", reply->err.msg);
 }
@@ -340,7 +342,7 @@ static void note_undo_answer(const struct dc_answer *reply, struct dc_wr_memory 
 }
 
 /* True: the outcome is a wait. The frame has waited after all but the refusals of a dry run. */
-static bool note_answers(const struct dc_view *v, struct state *s, struct dc_outcome *out)
+static bool note_answers(struct dc_view *v, struct state *s, struct dc_outcome *out)
 {
     const struct dc_answer *failed = NULL;
     bool done = true;
@@ -357,7 +359,7 @@ static bool note_answers(const struct dc_view *v, struct state *s, struct dc_out
         done = false;
         if (!is_overtaken(&v->answers[i])) {
             failed = &v->answers[i];
-            note_refusal(&s->memory, failed);
+            note_refusal(v, &s->memory, failed);
         }
     }
     if (done)

@@ -253,12 +253,11 @@ static void plan_end(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     p->mark = DC_WS_MARK_THAWED;
     if (f->ran.pre == DC_WS_RAN_DENIED) {
         p->mark = DC_WS_MARK_WITHOUT;
-        indicate(
-            p, "HooksNotAllowed",
-            "the hooks of the pods were not run: %s. To allow it in this namespace: kubectl "
-            "create rolebinding decant-hooks --clusterrole=decant-hooks "
-            "--serviceaccount=decant-system:decant-controller",
-            f->ran.pre_text);
+        indicate(p, "HooksNotAllowed",
+                 "the hooks of the pods were not run: %.300s. To allow it in this namespace: "
+                 "kubectl create rolebinding decant-hooks -n %s --clusterrole=decant-hooks "
+                 "--serviceaccount=%s:decant-controller",
+                 f->ran.pre_text, o->ns, o->controller_ns);
     } else if (f->ran.pre > DC_WS_RAN) {
         fail_hook(f, p);
     } else if (f->ran.pre == DC_WS_RUNNING && p->phase == DC_WS_FAILED) {

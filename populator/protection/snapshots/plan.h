@@ -56,6 +56,7 @@ struct dc_ws_freeze {
 };
 
 struct dc_ws_observed {
+    const char *ns, *controller_ns;
     enum dc_ws_phase phase;
     const struct dc_ws_volume *volumes;
     size_t n_volumes;

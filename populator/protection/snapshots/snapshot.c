@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "runtime/process/runtime.h"
 #include "runtime/schedule/schedule.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/traits.h"
@@ -297,6 +298,8 @@ static void observe_snapshot(struct dc_view *v, const json_t *snapshot, const st
     int64_t since_ms;
 
     ret->snapshot = snapshot;
+    o->ns = dc_namespace(snapshot);
+    o->controller_ns = v->config->ns;
     o->phase = dc_ws_phase_of(dc_json_text_or_empty(snapshot, "status.phase"));
     ret->group =
         keep_labelled(dc_view_get(v, DC_KUBE_GROUPSNAPSHOT, dc_namespace(snapshot),

@@ -64,6 +64,8 @@ static void observe(struct world *w, struct dc_ws_observed *o)
         w->expired = false;
     }
     *o = (struct dc_ws_observed){
+        .ns = "shop",
+        .controller_ns = "decant-system",
         .phase = w->phase,
         .volumes = w->volumes,
         .n_volumes = VOLUMES,
