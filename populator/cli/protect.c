@@ -284,7 +284,7 @@ static json_t *find_target(struct protection *p, struct dc_err *err)
         return cli_parse_workload(p->settings->target, &target, err) == 0 ? target : NULL;
     if (cli_ask_one(&p->session, &get, &snapshot, err) != DC_KUBE_DONE)
         return NULL;
-    if (dc_json_str(snapshot, "spec.schedule"))
+    if (dc_json_str(snapshot, "spec.schedule") && !p->settings->watch)
         cli_notify(&p->session,
                    "%s is a schedule, so this restore will fail. Choose one of its snapshots "
                    "from: kubectl decant snapshots %s",

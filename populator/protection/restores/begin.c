@@ -87,6 +87,11 @@ static bool check_snapshot(const json_t *restore, const json_t *snapshot,
                       "WorkloadSnapshot %s does not exist in this namespace; correct "
                       "spec.snapshotName, and create the restore again",
                       name);
+    if (dc_json_str(snapshot, "spec.schedule"))
+        return refuse(r, "SnapshotNotReady",
+                      "WorkloadSnapshot %s is a schedule. Restore one of its snapshots from: "
+                      "kubectl get workloadsnapshots -n %s",
+                      name, dc_namespace(snapshot));
     if (!dc_json_bool(snapshot, "status.readyToUse") || dc_json_is_deleting(snapshot))
         return refuse(
             r, "SnapshotNotReady",
