@@ -53,6 +53,15 @@ static bool is_export_of(const json_t *export, const json_t *schedule)
            dc_json_at(export, "spec.destination") && !dc_json_is_deleting(export);
 }
 
+/* These problems do not pass with time, and the destination of an export cannot be edited. */
+static bool has_unusable_destination(const json_t *export)
+{
+    const json_t *ready = cli_get_condition(export, "Ready");
+
+    return dc_json_text_is(ready, "reason", "FolderTaken") ||
+           dc_json_text_is(ready, "reason", "InvalidDestination");
+}
+
 enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
                                       const json_t *snapshot, const json_t *exports,
                                       struct dc_buf *text)
@@ -73,12 +82,15 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
         const enum cli_progress taken = follow_snapshot(schedule, name, snapshot, text);
         if (taken != CLI_DONE)
             return taken;
+        const bool is_blocked = has_unusable_destination(export);
         const bool is_awaited = dc_scheduled_is_awaited(export, snapshot);
         (void)dc_buf_addf(text, "VolumeExport %s %s %s: %s",
                           dc_json_text_or_empty(export, "metadata.name"),
-                          is_awaited ? "has yet to store" : "has left out", name,
-                          get_message(export, "Ready"));
-        return is_awaited ? CLI_WAITS : CLI_FAILED;
+                          is_blocked   ? "cannot store"
+                          : is_awaited ? "has yet to store"
+                                       : "has left out",
+                          name, get_message(export, "Ready"));
+        return is_awaited && !is_blocked ? CLI_WAITS : CLI_FAILED;
     }
     const enum cli_progress all =
         stored > 0 ? CLI_DONE : follow_snapshot(schedule, name, snapshot, text);

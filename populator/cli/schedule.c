@@ -193,13 +193,16 @@ static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc
             return CLI_FAILED;
         const json_t *stalled = cli_get_condition(object, "Stalled"),
                      *busy = cli_get_condition(object, "Reconciling");
+        /* The Secrets exist, so this reason means that one of them is not usable. */
+        if (!stalled && dc_json_text_is(busy, "reason", "SecretNotFound"))
+            stalled = busy;
         if (stalled) {
             c->code = COPY_EXIT_WRONG;
             cli_notify(&c->session, "%s", dc_json_text_or_empty(stalled, "message"));
             (void)dc_fail(err, DC_PRECONDITION, 0,
-                          "%s %s is failing, and keeps retrying. To change its settings, "
-                          "delete it and run this command again",
-                          r->kind, c->name);
+                          "%s %s is failing, and keeps retrying. To start over with other "
+                          "options, first run: kubectl delete %s %s %s",
+                          r->kind, c->name, r->plural, c->name, c->session.scope);
             return CLI_FAILED;
         }
         if (!busy && dc_json_text_is(cli_get_condition(object, "Intact"), "reason", "NotRead"))

@@ -123,6 +123,8 @@ static void progress_of_a_backup(void **state)
         {"", TAKEN "'phase':'Failed'", "", CLI_FAILED, "snapshot s"},
         {"", READY, NULL, CLI_DONE, "no VolumeExport"},
         {"", READY, "", CLI_WAITS, "has yet to store s"},
+        {"", READY, "'conditions':[{'type':'Ready','reason':'FolderTaken'}]", CLI_FAILED,
+         "cannot store s"},
         {"", READY, "'givenUp':{'uid':'u','number':2}", CLI_FAILED, "has left out s"},
         {"", READY ",'excludedVolumes':[{'name':'a'}]",
          "'snapshots':[{'name':'s','missingVolumes':['a']}]", CLI_FAILED, "lacks claim a"},
