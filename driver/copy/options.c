@@ -41,7 +41,7 @@ static struct dc_opt *add_opt_output(struct dc_opt *o, struct copy_settings *s)
                            .letter = 'o',
                            .kind = DC_OPT_CHOICE,
                            .value = &s->output,
-                           .arg = "text|json",
+                           .arg = "text|json|yaml",
                            .help = "Format of the result on standard output. Default: text."};
     return o;
 }

@@ -11,7 +11,8 @@ enum copy_progress {
     COPY_PROGRESS_JSON,
     COPY_PROGRESS_NONE
 };
-enum copy_output { COPY_OUTPUT_TEXT, COPY_OUTPUT_JSON };
+/* Commands never see YAML: see copy_set_json_formatter(). */
+enum copy_output { COPY_OUTPUT_TEXT, COPY_OUTPUT_JSON, COPY_OUTPUT_YAML };
 enum copy_format {
     COPY_FORMAT_AUTO,
     COPY_FORMAT_RAW,

@@ -68,13 +68,20 @@ bool copy_flush_stdout(void)
     return false;
 }
 
+static char *(*json_formatter)(const json_t *value);
+
+void copy_set_json_formatter(char *(*format)(const json_t *value))
+{
+    json_formatter = format;
+}
+
 bool copy_print_json(json_t *made)
 {
     dc_autojson json_t *j = made;
-    dc_autofree char *text = j ? dc_json_text(j) : NULL;
+    dc_autofree char *text = !j ? NULL : json_formatter ? json_formatter(j) : dc_json_text(j);
 
     if (text)
-        (void)printf("%s\n", text);
+        (void)printf("%s%s", text, json_formatter ? "" : "\n");
     else
         copy_line(stderr, "decant: out of memory for the result");
     return copy_flush_stdout() && text;

@@ -55,5 +55,7 @@ json_t *copy_inspect_json(const char *source, const struct dc_source_info *info,
 bool copy_flush_stdout(void);
 /* One line; takes made, where NULL is out of memory. */
 bool copy_print_json(json_t *made);
+/* Replace the format of copy_print_json(). The function returns whole lines, from malloc. */
+void copy_set_json_formatter(char *(*format)(const json_t *value));
 json_t *copy_text_json(const char *text); /* null for "" and NULL */
 json_t *copy_error_json(const struct dc_err *err, enum copy_exit code);

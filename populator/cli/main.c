@@ -15,6 +15,7 @@
 #include "cli/commands.h"
 #include "confine/confine.h"
 #include "copy/options.h"
+#include "copy/report.h"
 #include "copy/signals.h"
 #include "push/task.h"
 
@@ -130,6 +131,18 @@ static int run_confined(const struct copy_settings *s, char **argv,
     return (int)code;
 }
 
+/* Commands produce JSON, which is converted when it is printed. */
+static void select_yaml(struct program *p)
+{
+    if (p->cli.output != COPY_OUTPUT_YAML && p->ctl.output != CLI_OUTPUT_YAML &&
+        p->backups.output != CLI_OUTPUT_YAML)
+        return;
+    p->cli.output = COPY_OUTPUT_JSON;
+    p->ctl.output = p->backups.output = CLI_OUTPUT_JSON;
+    cli_use_yaml();
+    copy_set_json_formatter(cli_format_json);
+}
+
 static int run_command(struct program *p, size_t command, char **argv)
 {
     if (command < COPY_COMMANDS)
@@ -181,5 +194,6 @@ int main(int argc, char **argv)
     }
     copy_stop_block();
     (void)signal(SIGPIPE, SIG_IGN);
+    select_yaml(&p);
     return run_command(&p, (size_t)(command - p.commands), argv);
 }

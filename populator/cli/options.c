@@ -329,9 +329,5 @@ enum copy_exit cli_run_command(size_t index, struct cli_settings *s)
         s->claim = cli_strip_kind(s->claim, DC_KUBE_PVC);
     if (s->object && cli_find_placeholder_kind(c->word.name, &kind))
         s->object = cli_strip_kind(s->object, kind);
-    if (s->output == CLI_OUTPUT_YAML) {
-        cli_use_yaml();
-        s->output = CLI_OUTPUT_JSON;
-    }
     return c->run(s);
 }

@@ -49,7 +49,7 @@ static struct dc_opt *add_bucket_opts(struct dc_opt *o, struct backups_settings 
                            .letter = 'o',
                            .kind = DC_OPT_CHOICE,
                            .value = &s->output,
-                           .arg = "text|json",
+                           .arg = "text|json|yaml",
                            .help = "Format of standard output. Default: text."};
     *o++ = (struct dc_opt){
         .name = "key",

@@ -316,7 +316,7 @@ static int print_objects(struct recover *r, struct dc_err *err)
                dc_yaml_add_document(&text, object);
     if (!done)
         return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
-    if (s->output == CLI_OUTPUT_JSON)
+    if (s->output == CLI_OUTPUT_JSON && !cli_uses_yaml())
         return cli_print_json(
             json_pack("{ss ss sO}", "apiVersion", "v1", "kind", "List", "items", all), err);
     return cli_print(text.data, err);
