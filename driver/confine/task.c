@@ -73,7 +73,7 @@ static int run_anywhere(const struct dc_confine_options *options, const struct d
     struct dc_confined *c;
     struct stat st;
 
-    if (!dc_source_has(&call->server, DC_TRAIT_NETWORK))
+    if (!dc_source_has(&call->server, DC_TRAIT_NETWORK) && !call->parses_volume)
         return task->run(call, output, w->err);
     job.reads_directory = call->volume && stat(call->volume, &st) == 0 && S_ISDIR(st.st_mode);
     if (confine_start_job(&begun, &alone, &job, &c, w->err) != 0)

@@ -21,6 +21,7 @@ struct dc_task_call {
     struct dc_loop *loop; /* runs until the task has ended */
     struct dc_source_spec server;
     const char *volume;    /* a device, a file or a directory; NULL: none */
+    bool parses_volume;    /* so it needs the sandbox even without a server */
     uint64_t memory_bytes; /* for its buffers; 0: as for a fill */
     const void *input;
     size_t input_len;
@@ -41,7 +42,7 @@ struct dc_task {
 
 /*
  * *output is the caller's to free, and may have bytes after a failure too. A task whose server
- * is not on the network runs in this process.
+ * is not on the network runs in this process, unless it parses its volume.
  */
 int dc_task_run(const struct dc_confine_options *options, const struct dc_task *task,
                 const struct dc_task_call *call, struct dc_buf *output, struct dc_err *err);

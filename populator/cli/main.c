@@ -11,6 +11,7 @@
 
 #include "base/num.h"
 #include "base/program/startup.h"
+#include "cli/archive_survey.h"
 #include "cli/backups/options.h"
 #include "cli/commands.h"
 #include "confine/confine.h"
@@ -176,7 +177,8 @@ int main(int argc, char **argv)
     const struct dc_program *command = NULL;
     struct program p;
 
-    dc_confined_main(argc, argv, (const struct dc_task *const[]){&dc_push_task, NULL});
+    dc_confined_main(argc, argv,
+                     (const struct dc_task *const[]){&dc_push_task, &cli_survey_task, NULL});
     standard_streams_hold();
     dc_keep_openssl();
     program_init(&p);

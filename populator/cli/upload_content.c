@@ -2,31 +2,12 @@
 /* cli/upload_content.c - decides what an upload contains, and how large its PVC has to be. */
 #include <string.h>
 
-#include "archive/survey.h"
 #include "archive/tar_file.h"
 #include "base/volume/claim_size.h"
+#include "cli/archive_survey.h"
 #include "cli/content.h"
-#include "cli/text.h"
 #include "cli/upload.h"
 #include "cli/wait.h"
-#include "registry/disk_name.h"
-
-struct survey {
-    uint64_t bytes, entries;
-    bool stops_at_disk, has_disk;
-};
-
-static bool count_entry(void *arg, const char *path, uint64_t size)
-{
-    struct survey *s = arg;
-
-    s->bytes += size;
-    s->entries++;
-    s->has_disk |= dc_name_is_disk(path) || dc_name_is_ova(path) ||
-                   cli_has_extension(path, ".ovf") ||
-                   strcmp(path, "ova.xml") == 0; /* the descriptors of an OVA and an XVA */
-    return !(s->has_disk && s->stops_at_disk);
-}
 
 /* CLI_CONTENT_AUTO if only the file's bytes can tell. */
 static enum cli_content find_stated_content(const struct cli_upload_claim *a,
@@ -50,8 +31,9 @@ static enum cli_content find_stated_content(const struct cli_upload_claim *a,
 static uint64_t measure_file(struct cli_upload_claim *a, const struct cli_upload_file *file,
                              struct dc_err *err)
 {
-    struct survey survey = {.stops_at_disk = a->content == CLI_CONTENT_AUTO &&
-                                             !cli_has_file_options(a->settings)};
+    const bool stops_at_disk =
+        a->content == CLI_CONTENT_AUTO && !cli_has_file_options(a->settings);
+    struct cli_survey survey = {0};
     struct dc_source_info info;
     char path[64];
 
@@ -61,18 +43,18 @@ static uint64_t measure_file(struct cli_upload_claim *a, const struct cli_upload
     const char *format = info.inner[0] && !info.disk[0] ? info.inner : info.format;
     const bool is_zip = strcmp(format, "zip") == 0;
     const bool is_archive =
-        info.disk[0] ? !survey.stops_at_disk : is_zip || strcmp(format, "tar") == 0;
+        info.disk[0] ? !stops_at_disk : is_zip || strcmp(format, "tar") == 0;
 
     if (a->content != CLI_CONTENT_IMAGE && is_archive && !a->session->interrupted) {
         dc_err_clear(err);
-        if (dc_archive_survey(file->fd, count_entry, &survey, err) == 0 &&
-            !(survey.has_disk && survey.stops_at_disk)) {
+        if (cli_survey_archive(a->session, path, stops_at_disk, &survey, err) == 0 &&
+            !(survey.disks > 0 && stops_at_disk)) {
             a->content = CLI_CONTENT_ARCHIVE;
             return dc_claim_room_for_files(survey.bytes + (is_zip ? file->size : 0),
                                            survey.entries + 1);
         }
     }
-    if (a->content == CLI_CONTENT_AUTO && (info.disk[0] || survey.has_disk))
+    if (a->content == CLI_CONTENT_AUTO && (info.disk[0] || survey.disks > 0))
         cli_notify(a->session, "uploading the disk image in this archive. To extract all files "
                                "instead, set --content archive");
     if (a->content == CLI_CONTENT_AUTO)

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/archive_survey.h - measures the contents of a local archive, in a sandbox. */
+#pragma once
+#include "cli/cluster_session.h"
+#include "confine/task.h"
+
+struct cli_survey {
+    uint64_t bytes, entries, disks;
+};
+
+extern const struct dc_task cli_survey_task;
+
+/* With stops_at_disk, the counts end at the first entry that is named like a disk image. */
+int cli_survey_archive(struct cli_session *s, const char *path, bool stops_at_disk,
+                       struct cli_survey *ret, struct dc_err *err);
