@@ -112,7 +112,7 @@ spec:
                   message: contentType files goes with http, s3, gcs, huggingFace or registry, without disk, singleRequest or pullMethod node
                 - rule: >-
                     self.contentType != 'files' ||
-                    !(has(self.checksum) || has(self.checksumFile) || has(self.decryption) || has(self.exact))
+                    !(has(self.checksum) && !has(self.http) || has(self.checksumFile) || has(self.decryption) || has(self.exact))
                   message: checksum, checksumFile, decryption and exact are for a single file; remove them, or use another contentType
                 - rule: >-
                     !has(self.folders) || self.contentType == 'files' && !(has(self.http) || has(self.s3) || has(self.gcs) ||

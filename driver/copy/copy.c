@@ -141,7 +141,8 @@ static int prepare_copy(struct copy *c, struct dc_err *err)
 {
     char checksum[DC_DIGEST_TEXT];
 
-    if (c->s->checksum && dc_checksum_take(c->s->checksum, checksum, err) != 0)
+    if (c->s->checksum && (copy_wants_files(c->s) ? dc_checksum_parse : dc_checksum_take)(
+                              c->s->checksum, checksum, err) != 0)
         return dc_wrap(err, "--checksum");
     if (copy_source_take(c->s, &c->source, err) != 0 ||
         copy_target_take(c->s, &c->source, &c->target, err) != 0)

@@ -3,6 +3,7 @@
 #include "copy/arguments.h"
 
 #include "base/num.h"
+#include "files/file_options.h"
 #include "location/kinds.h"
 
 /* What a command line is about. */
@@ -19,6 +20,7 @@ enum {
     NBD = 1 << 9,
     FILES = 1 << 10,
     IMAGE = 1 << 11,
+    MANY_FILES = 1 << 12,
     NOT_IMAGE = LOCAL | STREAM | BLANK | WEB | NBD,
     NOT_REMOTE = LOCAL | STREAM | BLANK | IMAGE_FILE,
     NOT_HTTP = NOT_REMOTE | NBD,
@@ -32,7 +34,7 @@ static const struct {
     bool source; /* of SOURCE, else of TARGET */
     const char *is;
 } traits[] = {
-    {FILES, true, "is a tree of files"},
+    {FILES | MANY_FILES, true, "is a tree of files"},
     {IMAGE, true, "is read as a disk image"},
     {ARCHIVE, false, "is a directory, for --content archive"},
     {REGISTRY, true, "is an image in a registry"},
@@ -84,7 +86,7 @@ static const struct {
     {"journal", STREAM, "needs a source that can be read again"},
     {"journal", ARCHIVE, FOR_IMAGES},
     {"journal", FILES, "is not needed, as files are resumed without it"},
-    {"checksum", FILES, "is for a single file"},
+    {"checksum", MANY_FILES, "is for a single file"},
     {"compression", FILES, "is for a single file"},
     {"header", FILES, "is for a single file"},
     {"verify", FILES, FOR_IMAGES " and archives"},
@@ -128,7 +130,8 @@ static unsigned traits_of(const struct copy_source *source, const struct copy_ta
                                          [DC_TARGET_DIRECTORY] = ARCHIVE};
 
     if (dc_source_has(&source->spec, DC_TRAIT_TREE))
-        return FILES;
+        return source->spec.url && dc_files_is_single(source->spec.url) ? FILES
+                                                                        : FILES | MANY_FILES;
     return classify_source(&source->spec) | (target ? of_target[target->kind] : 0) |
            (target && target->kind == DC_TARGET_DIRECTORY ? 0 : IMAGE);
 }

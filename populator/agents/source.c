@@ -204,7 +204,8 @@ static int check_files(const json_t *spec, const struct dc_import_kind *kind, bo
                        "spec.contentType files needs a file system: recreate the claim with "
                        "volumeMode Filesystem");
     for (size_t i = 0; i < DC_LEN(of_one_file); i++)
-        if (json_object_get(spec, of_one_file[i]))
+        if (json_object_get(spec, of_one_file[i]) &&
+            !(strcmp(of_one_file[i], "checksum") == 0 && json_object_get(spec, "http")))
             return dc_fail(err, DC_BAD_INPUT, 0,
                            "spec.%s cannot be combined with contentType files; leave it out",
                            of_one_file[i]);

@@ -24,6 +24,7 @@
 #include "archive/entry_path.h"
 #include "archive/patterns.h"
 #include "archive/untar_sink.h"
+#include "base/err.h"
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "files/download.h"
@@ -485,6 +486,14 @@ enum dc_pull dc_files_fill_step(struct dc_files_fill *f, struct dc_err *err)
         f->state = FILES_DROP_COPY;
         got = step_states(f, err);
     }
+    if (got == DC_PULL_FAIL && err->kind == DC_CORRUPT && f->access.checksum) {
+        dc_err_clear(err);
+        (void)dc_with_problem(err, CHECKSUM,
+                              dc_fail(err, DC_CORRUPT, 0,
+                                      "the file does not have the checksum %s",
+                                      f->access.checksum));
+        (void)dc_err_set_checksum_differs(err);
+    }
     tree_blame_storage(f->staging.target.root, err);
     return got;
 }
@@ -687,10 +696,9 @@ static void close_fill_at(struct dc_files_fill **f)
 int dc_files_fill_open(struct dc_loop *loop, const struct dc_fill_spec *spec,
                        struct dc_waker waker, struct dc_files_fill **ret, struct dc_err *err)
 {
-    if (spec->target != DC_TARGET_DIRECTORY || spec->checksum || spec->format)
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "files are copied into a directory, and without a checksum or format of their own");
+    if (spec->target != DC_TARGET_DIRECTORY || spec->format)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "files are copied into a directory, and without a format of their own");
     DC_AUTO(close_fill_at) struct dc_files_fill *f = calloc(1, sizeof *f);
     if (!f)
         return dc_fail(err, DC_NO_MEMORY, 0, "fill");
@@ -705,6 +713,7 @@ int dc_files_fill_open(struct dc_loop *loop, const struct dc_fill_spec *spec,
         listing_connect(loop, &f->source, waker, &f->access, err) != 0)
         return -1;
     f->access.version = spec->validator;
+    f->access.checksum = spec->checksum;
     if (spec->retry_max_ms > 0)
         f->access.options.backoff.cap_ms = spec->retry_max_ms;
     if (listing_open(&f->listing, &f->access, s->target.root, err) != 0)

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "decant/cleanup.h"
 #include "files/lister.h"
 #include "net/url.h"
 
@@ -34,6 +35,18 @@ static bool has_size_and_version(const struct dc_source *s)
            strlen(s->info.validator) + sizeof VERSION_PREFIX <= FILE_VERSION_SIZE;
 }
 
+/* Unlike the list's digest, this version is the same for a probe, which knows no checksum. */
+static int set_version(struct lister *l, const struct file_entry *e, struct dc_err *err)
+{
+    dc_autofree char *text =
+        dc_asprintf("%llu %s %s", (unsigned long long)e->size, e->version, e->digest);
+
+    if (!text)
+        return dc_fail(err, DC_NO_MEMORY, 0, "version");
+    memcpy(l->version, VERSION_PREFIX, sizeof VERSION_PREFIX);
+    return dc_sha256_hex(text, strlen(text), l->version + strlen(VERSION_PREFIX), err);
+}
+
 static int add_file(struct web_lister *w, struct dc_err *err)
 {
     char version[sizeof VERSION_PREFIX + sizeof w->source->info.validator] = "",
@@ -47,6 +60,10 @@ static int add_file(struct web_lister *w, struct dc_err *err)
     } else if (dc_digest_finish(w->digest, digest, err) != 0) {
         return -1;
     }
+    if (set_version(&w->l, &e, err) != 0)
+        return -1;
+    if (w->l.access.checksum)
+        e.digest = w->l.access.checksum;
     dc_stage_close(&dc_steal(w->source)->st);
     w->l.ended = true;
     return file_list_add(w->l.list, &e, err);

@@ -19,6 +19,7 @@ struct lister_access {
     struct dc_source_options options;
     const char
         *version; /* to take, if the source has versions; NULL: the one that the url names */
+    const char *checksum; /* that a single file on a web server must have; NULL: any */
     unsigned first_tries; /* of the first request, in place of options.max_tries */
 };
 

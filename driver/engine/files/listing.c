@@ -50,6 +50,9 @@ int listing_open(struct listing *l, const struct lister_access *access, int dir,
     const char *url = access->spec->url ? access->spec->url : "";
     const bool is_hub = strncmp(url, DC_HUB_SCHEME, strlen(DC_HUB_SCHEME)) == 0;
 
+    if (access->checksum && !dc_files_is_single(url))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "a checksum applies only to a single file on a web server");
     if (check_spec(access->spec, is_hub, err) != 0 ||
         file_list_init(&l->list, access->spec, dir, err) != 0)
         return -1;
@@ -57,7 +60,7 @@ int listing_open(struct listing *l, const struct lister_access *access, int dir,
         return lister_open_hub(access, &l->list, &l->lister, err);
     if (dc_object_url_is(url))
         return lister_open_bucket(access, &l->list, &l->lister, err);
-    if (dc_starts_with(url, "http://") || dc_starts_with(url, "https://"))
+    if (dc_files_is_single(url))
         return lister_open_web(access, &l->list, &l->lister, err);
     if (strncmp(url, DC_REGISTRY_SCHEME, strlen(DC_REGISTRY_SCHEME)) == 0)
         return lister_open_artifact(access, &l->list, &l->lister, err);

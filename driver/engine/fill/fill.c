@@ -143,11 +143,13 @@ static enum fill_state fill_files(struct dc_fill *f)
 
 static enum fill_state fill_start(struct dc_fill *f)
 {
-    if (dc_source_has(&f->request.spec.source, DC_TRAIT_TREE))
+    if (dc_source_has(&f->request.spec.source, DC_TRAIT_TREE)) {
+        f->request.spec.checksum = f->request.checksum[0] ? f->request.checksum : NULL;
         return dc_files_fill_open(f->loop, &f->request.spec, fill_waker(f), &f->files,
                                   &f->err) == 0
                    ? FILL_FILES
                    : FILL_ABORT;
+    }
     sharing_enter(f);
     if (f->sharing.leader) {
         fill_source_close(f); /* one that was rewound */
