@@ -16,6 +16,7 @@
 #include "base/num.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
+#include "cli/backups/directory.h"
 #include "cli/backups/salvage.h"
 #include "cli/text.h"
 #include "copy/report.h"
@@ -30,6 +31,7 @@ struct reading {
     /* extract */
     char wanted[PATH_MAX];
     int fd;
+    struct backups_directory directory;
     enum {
         NOT_SEEN,
         LINKED,
@@ -218,8 +220,16 @@ static int save_entry(struct reading *r, struct dc_tar_entries *tar,
     const struct timespec times[] = {{.tv_nsec = UTIME_OMIT}, {.tv_sec = e->modified_s}};
     char path[PATH_MAX];
 
-    if (r->found == SAVED || strcmp(clean_path(e->path, path), r->wanted) != 0)
+    const char *below = backups_directory_locate(&r->directory, clean_path(e->path, path));
+    if (r->found == SAVED || !below)
         return 0;
+    if (below[0] || S_ISDIR(e->mode))
+        return r->store.settings->salvage
+                   ? backups_fail(
+                         &r->store, USAGE, err,
+                         "%.300s is a directory, and --salvage extracts only single files",
+                         r->wanted)
+                   : backups_directory_add(&r->directory, tar, e, err);
     if (e->hard_link) {
         (void)clean_path(e->hard_link, r->wanted);
         r->found = LINKED;
@@ -242,11 +252,19 @@ static int save_entry(struct reading *r, struct dc_tar_entries *tar,
     return 0;
 }
 
+static int save_linked(struct reading *r, struct dc_tar_entries *tar,
+                       const struct dc_tar_entry *e, struct dc_err *err)
+{
+    return backups_directory_add_linked(&r->directory, tar, e, err);
+}
+
 static int find_file(struct reading *r, struct dc_err *err)
 {
     (void)clean_path(r->store.settings->file, r->wanted);
     if (read_entries(r, save_entry, err) != 0)
         return -1;
+    if (r->directory.part)
+        return json_object_size(r->directory.links) > 0 ? read_entries(r, save_linked, err) : 0;
     if (r->found == LINKED) {
         r->found = NOT_SEEN;
         if (read_entries(r, save_entry, err) != 0)
@@ -273,7 +291,8 @@ static int name_file(int fd, const char *part, const char *to, struct dc_err *er
 static int extract_file(struct reading *r, struct dc_err *err)
 {
     const struct backups_settings *s = r->store.settings;
-    dc_autofree char *part = dc_asprintf("%s.part-XXXXXX", s->to);
+    dc_autofree char *part =
+        dc_asprintf("%.*s.part-XXXXXX", (int)strlen(s->to) - dc_ends_with(s->to, "/"), s->to);
     struct stat st;
 
     if (!part)
@@ -285,10 +304,17 @@ static int extract_file(struct reading *r, struct dc_err *err)
     if (fd < 0)
         return dc_fail(err, DC_DEVICE, errno, "--to %s", s->to);
     r->fd = fd;
-    if (find_file(r, err) != 0 || name_file(fd, part, s->to, err) != 0) {
+    r->directory = (struct backups_directory){.from = r->wanted, .to = s->to};
+    int rc = find_file(r, err);
+    const bool is_directory = r->directory.part != NULL;
+    if (rc == 0)
+        rc = is_directory ? backups_directory_finish(&r->directory, err)
+                          : name_file(fd, part, s->to, err);
+    if (rc != 0 || is_directory)
         (void)unlink(part);
+    backups_directory_done(&r->directory);
+    if (rc != 0)
         return -1;
-    }
     if (s->output == CLI_OUTPUT_JSON)
         return cli_print_json(json_pack("{ss sO so}", "backup", r->backup->name, "volume",
                                         dc_json_at(r->volume, "name"), "target",

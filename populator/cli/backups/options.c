@@ -87,19 +87,20 @@ static struct dc_opt *add_files_opts(struct dc_opt *o, struct backups_settings *
 
 static struct dc_opt *add_extract_opts(struct dc_opt *o, struct backups_settings *s)
 {
-    *o++ = (struct dc_opt){.name = "file",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->file,
-                           .arg = "NAME",
-                           .required = true,
-                           .help = "Path of the file in the volume."};
+    *o++ = (struct dc_opt){
+        .name = "file",
+        .kind = DC_OPT_STRING,
+        .value = &s->file,
+        .arg = "NAME",
+        .required = true,
+        .help = "Path of the file or directory in the volume, or / for all files."};
     *o++ = (struct dc_opt){.name = "to",
                            .kind = DC_OPT_STRING,
                            .value = &s->to,
                            .arg = "FILE",
                            .required = true,
-                           .help = "File to create, which must not exist. It appears once the "
-                                   "whole volume is read and verified."};
+                           .help = "File or directory to create, which must not exist. It "
+                                   "appears once the whole volume is read and verified."};
     return add_files_opts(o, s);
 }
 
@@ -285,8 +286,8 @@ static const struct {
                         ONE_BACKUP, add_verify_opts},
     [BACKUPS_FILES] = {"decant backups files", "Show the files in a volume of a backup.",
                        "NAME", ONE_BACKUP, add_files_opts},
-    [BACKUPS_EXTRACT] = {"decant backups extract", "Save one file of a backup.", "NAME",
-                         ONE_BACKUP, add_extract_opts},
+    [BACKUPS_EXTRACT] = {"decant backups extract", "Save a file or directory from a backup.",
+                         "NAME", ONE_BACKUP, add_extract_opts},
     [BACKUPS_PRUNE] = {"decant backups prune",
                        "Delete the backups that no rule keeps and no other backup needs.",
                        "SCHEDULE",
