@@ -25,6 +25,9 @@ struct copy_source {
 /* DC_BAD_INPUT: the command line is wrong. *ret ends in copy_source_done(). */
 int copy_source_take(const struct copy_settings *s, struct copy_source *ret,
                      struct dc_err *err);
+/* The part of copy_source_take() that applies --user, --ca-file, --key and network options. */
+int copy_take_access(const struct copy_settings *s, struct copy_source *src,
+                     struct dc_err *err);
 void copy_source_done(struct copy_source *src); /* a zeroed one is allowed */
 
 /* After the message of a failure that a login may be the cause of: say login_note. */
@@ -44,6 +47,8 @@ int copy_object_take(const char *word, struct copy_source *src, struct dc_err *e
 /* Keys of the environment, unless s has some; for other sources nothing. After src->spec.headers are set. */
 int copy_object_login(const struct copy_settings *s, struct copy_source *src,
                       struct dc_err *err);
+
+int copy_add_session_token(const char *token, struct copy_source *src, struct dc_err *err);
 
 /* --- SOURCE is a tree of files --- */
 

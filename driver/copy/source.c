@@ -125,7 +125,7 @@ int copy_object_take(const char *word, struct copy_source *src, struct dc_err *e
 }
 
 /* The token is a header that is signed like the others. */
-static int add_token(const char *token, struct copy_source *src, struct dc_err *err)
+int copy_add_session_token(const char *token, struct copy_source *src, struct dc_err *err)
 {
     size_t n = 0;
 
@@ -227,7 +227,7 @@ int copy_object_login(const struct copy_settings *s, struct copy_source *src,
     if (!aws.key_id && ask_for_keys(&aws, src, &why) != 0)
         (void)snprintf(src->login_note, sizeof src->login_note, "no keys were sent: %.480s",
                        why.msg);
-    if (aws.token && add_token(aws.token, src, err) != 0)
+    if (aws.token && copy_add_session_token(aws.token, src, err) != 0)
         return -1;
     src->spec.user = src->user = dc_steal(aws.key_id);
     src->spec.password = src->password = dc_steal(aws.secret);
@@ -449,6 +449,11 @@ static int key_take(const char *path, struct copy_source *src, struct dc_err *er
     return 0;
 }
 
+int copy_take_access(const struct copy_settings *s, struct copy_source *src, struct dc_err *err)
+{
+    return web_options_take(s, src, err) == 0 ? key_take(s->key, src, err) : -1;
+}
+
 /* The forms that only the command line has; the first row that fits counts. */
 static const struct {
     const char *prefix;
@@ -479,9 +484,8 @@ int copy_source_take(const struct copy_settings *s, struct copy_source *ret, str
                                       : !has_prefix(word, kinds[i].prefix)))
         i++; /* the last one takes every word */
     if ((is_url ? url_take : kinds[i].take)(word, src, err) == 0 &&
-        web_options_take(s, src, err) == 0 && key_take(s->key, src, err) == 0 &&
-        copy_object_login(s, src, err) == 0 && registry_options_take(s, src, err) == 0 &&
-        copy_files_take(s, src, err) == 0)
+        copy_take_access(s, src, err) == 0 && copy_object_login(s, src, err) == 0 &&
+        registry_options_take(s, src, err) == 0 && copy_files_take(s, src, err) == 0)
         return 0;
     copy_source_done(src);
     return -1;

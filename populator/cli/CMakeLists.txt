@@ -36,7 +36,7 @@ decant_room(cli
         archive_survey.c clone.c content.c import.c manifests.c new_pvc.c populate.c retry.c schedule.c stale_failure.c
         cache.c gateway_client.c hold.c images.c kept_volumes.c locate.c options.c protect.c snapshots.c status.c status_protection.c status_table.c text.c upload.c upload_claim.c upload_content.c upload_file.c ${CMAKE_CURRENT_BINARY_DIR}/rbac.c ${CMAKE_CURRENT_BINARY_DIR}/crds.c
         backups/classes.c backups/create.c backups/directory.c backups/files.c backups/list.c backups/options.c backups/prune.c backups/recover.c
-        backups/recovery.c backups/salvage.c backups/store.c backups/verify.c backups/volume.c
+        backups/recovery.c backups/salvage.c backups/store.c backups/verify.c backups/volume.c backups/volume_export.c
         proof/checks.c proof/host_directory.c proof/leftovers.c proof/objects.c proof/programs.c proof/proof.c proof/report.c
         proof/start_over.c storage_traits.c
         check_leftovers.c check_rollouts.c missing_kind.c

@@ -301,6 +301,24 @@ static const struct command {
 };
 static_assert(DC_LEN(commands) == CLI_COMMANDS, "CLI_COMMANDS is the length of the table");
 
+static struct dc_opt bind_option(const struct option *o, struct cli_settings *s)
+{
+    struct dc_opt bound = o->opt;
+
+    bound.value = (char *)s + o->offset;
+    return bound;
+}
+
+struct dc_opt cli_shared_option(enum cli_shared_option which, struct cli_settings *s)
+{
+    static const struct option *const shared[] = {[CLI_OPTION_KUBECONFIG] = &kubeconfig,
+                                                  [CLI_OPTION_CONTEXT] = &context,
+                                                  [CLI_OPTION_NAMESPACE] = &ns,
+                                                  [CLI_OPTION_TIMEOUT] = &timeout};
+
+    return bind_option(shared[which], s);
+}
+
 void cli_tables_init(struct cli_tables *t, struct cli_settings *s)
 {
     *t = (struct cli_tables){0};
@@ -308,10 +326,8 @@ void cli_tables_init(struct cli_tables *t, struct cli_settings *s)
     for (size_t i = 0; i < CLI_COMMANDS; i++) {
         const struct command *c = &commands[i];
 
-        for (size_t k = 0; k < DC_LEN(c->options) && c->options[k]; k++) {
-            t->opts[i][k] = c->options[k]->opt;
-            t->opts[i][k].value = (char *)s + c->options[k]->offset;
-        }
+        for (size_t k = 0; k < DC_LEN(c->options) && c->options[k]; k++)
+            t->opts[i][k] = bind_option(c->options[k], s);
         t->words[i][0] = c->word;
         t->words[i][0].value = (void *)((char *)s + c->offset);
         t->commands[i] = (struct dc_program){

@@ -62,6 +62,15 @@ enum cli_content {
 };
 enum cli_dry_run { CLI_DRY_RUN_NONE, CLI_DRY_RUN_CLIENT, CLI_DRY_RUN_SERVER };
 
+/* Options that decant backups has too. The result stores its value in *s. */
+enum cli_shared_option {
+    CLI_OPTION_KUBECONFIG,
+    CLI_OPTION_CONTEXT,
+    CLI_OPTION_NAMESPACE,
+    CLI_OPTION_TIMEOUT
+};
+struct dc_opt cli_shared_option(enum cli_shared_option which, struct cli_settings *s);
+
 #define CLI_OPTS_MAX 32
 #define CLI_COMMANDS 16
 

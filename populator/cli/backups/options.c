@@ -9,6 +9,8 @@ const struct dc_manual_section *backups_sections(void)
     static const struct dc_manual_row examples[] = {
         {"decant backups list s3://backups/db",
          "Show the backups that a schedule has stored there."},
+        {"kubectl decant backups list volumeexport/db -n shop",
+         "The same, with the URL and credentials of a VolumeExport."},
         {"decant backups verify s3://backups/db",
          "Read every block of the latest one. Exits with 4 if it is damaged, with 3 if the "
          "bucket cannot be read, and with 9 if there is no complete backup."},
@@ -257,17 +259,13 @@ static struct dc_opt *add_recover_opts(struct dc_opt *o, struct backups_settings
         .max = 365ull * 86400,
         .help =
             "With --watch: give up if no volume makes progress for this time. Default: 600."};
-    *o++ = (struct dc_opt){.name = "kubeconfig",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->cluster.kubeconfig,
-                           .arg = "FILE",
-                           .help = "How to connect to the API server. Default: $KUBECONFIG, "
-                                   "else ~/.kube/config, else the pod's service account."};
-    *o++ = (struct dc_opt){.name = "context",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->cluster.context,
-                           .arg = "NAME",
-                           .help = "Context in the kubeconfig. Default: the current one."};
+    *o++ = cli_shared_option(CLI_OPTION_TIMEOUT, &s->cluster);
+    *o++ = (struct dc_opt){
+        .name = "source-namespace",
+        .kind = DC_OPT_STRING,
+        .value = &s->cluster.source_ns,
+        .arg = "NAMESPACE",
+        .help = "Namespace of the VolumeExport. Default: the namespace to recover into."};
     return o;
 }
 
@@ -321,13 +319,18 @@ void backups_tables_init(struct backups_tables *t, struct backups_settings *s)
                                    .arg = "ID",
                                    .help = "With --oldest-versions: the version of the "
                                            "backup's manifests to read, where several differ."};
+        if (i != BACKUPS_RECOVER)
+            *o++ = cli_shared_option(CLI_OPTION_NAMESPACE, &s->cluster);
+        *o++ = cli_shared_option(CLI_OPTION_KUBECONFIG, &s->cluster);
+        *o++ = cli_shared_option(CLI_OPTION_CONTEXT, &s->cluster);
         assert(o < &t->opts[i][BACKUPS_OPTS_MAX]);
-        t->words[i][0] = (struct dc_word){
-            .name = "URL",
-            .value = &s->url,
-            .help = "Where a VolumeExport or decant push has stored the backups: "
-                    "s3://BUCKET/PREFIX, https://ENDPOINT/BUCKET/PREFIX, or a directory whose "
-                    "path begins with / or ./"};
+        t->words[i][0] =
+            (struct dc_word){.name = "URL",
+                             .value = &s->url,
+                             .help = "Name of a VolumeExport, whose URL, credentials, CA and "
+                                     "key are then used. Or the location of the backups: "
+                                     "s3://BUCKET/PREFIX, https://ENDPOINT/BUCKET/PREFIX, or a "
+                                     "directory whose path begins with / or ./"};
         t->words[i][1] = (struct dc_word){.name = commands[i].word,
                                           .value = &s->name,
                                           .help = commands[i].help,

@@ -22,8 +22,9 @@ struct backups_settings {
     struct dc_opt_list owners, forgotten, forgotten_keys;
     bool dry_run;
 
+    struct cli_settings cluster; /* for a VolumeExport, and for recover */
+
     /* recover */
-    struct cli_settings cluster; /* kubeconfig, context, ns, watch, patience_s */
     struct dc_opt_list classes;
     const char *bucket_url, *secret, *ca_config_map, *key_secret;
     bool create_secrets, keep_existing, print;

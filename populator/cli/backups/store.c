@@ -119,6 +119,50 @@ static int take_url(struct backups_store *store, struct dc_err *err)
     return has_server ? copy_object_login(&as_source, &store->login, err) : 0;
 }
 
+static int take_export_credentials(struct backups_store *store, struct dc_err *err)
+{
+    struct dc_credentials *c = &store->export.credentials;
+    struct copy_source *to = &store->login;
+
+    if (copy_take_access(&store->settings->login, to, err) != 0)
+        return -1;
+    if (c->ca_pem)
+        to->spec.ca_pem = to->ca_pem = dc_steal(c->ca_pem);
+    if (c->key)
+        to->spec.key = to->key = dc_steal(c->key);
+    if (!c->user)
+        return copy_object_login(&store->settings->login, to, err);
+    to->spec.user = to->user = dc_steal(c->user);
+    to->spec.password = to->password = dc_steal(c->password);
+    (void)snprintf(
+        to->login_note, sizeof to->login_note, "the credentials are from Secret %s",
+        dc_json_text_or_empty(store->export.object, "spec.destination.s3.secretRef"));
+    return c->n_headers > 0 ? copy_add_session_token(strchr(c->header[0], ' ') + 1, to, err)
+                            : 0;
+}
+
+/* In a VolumeExport, s3:// always means Amazon S3, whatever the local AWS settings are. */
+static int take_export(struct backups_store *store, struct dc_err *err)
+{
+    char url[DC_OBJECT_URL];
+
+    store->code = backups_export_read(store->settings, &store->export, err);
+    if (store->code != COPY_EXIT_OK)
+        return -1;
+    store->resolved = *store->settings;
+    store->settings = &store->resolved;
+    store->resolved.url = store->export.url;
+    if (!store->resolved.name)
+        store->resolved.name = store->export.schedule;
+    dc_autofree char *marker = backups_join_url(store->export.url, DC_BACKUP_OWNER);
+    if (marker && dc_object_url_of(DC_STORE_S3, marker, url, err) != 0)
+        return -1;
+    store->url = marker ? strdup(url) : NULL;
+    store->login.spec = (struct dc_source_spec){.kind = DC_SOURCE_HTTP, .url = store->url};
+    return store->url ? take_export_credentials(store, err)
+                      : dc_fail(err, DC_NO_MEMORY, 0, "URL");
+}
+
 static int list_url(struct backups_store *store, const char *only, struct dc_err *err)
 {
     const struct dc_store_access access = {.loop = store->loop,
@@ -175,8 +219,9 @@ int backups_open(const struct backups_settings *s, const char *command,
         return backups_fail(ret, USAGE, err,
                             "--manifests-version takes an ID as it was shown, and goes with "
                             "--oldest-versions and one backup");
-    if (take_url(ret, err) != 0) {
-        ret->code = err->kind == DC_BAD_INPUT ? COPY_EXIT_USAGE : COPY_EXIT_OK;
+    if ((backups_export_name(s->url) ? take_export : take_url)(ret, err) != 0) {
+        if (ret->code == COPY_EXIT_OK && err->kind == DC_BAD_INPUT)
+            ret->code = COPY_EXIT_USAGE;
         return -1;
     }
     if (dc_loop_new(&ret->loop, err) != 0 ||
@@ -208,6 +253,7 @@ enum copy_exit backups_end(struct backups_store *store, const struct dc_err *err
     backups_disconnect(store);
     dc_catalogue_done(&store->catalogue);
     copy_source_done(&store->login);
+    backups_export_done(&store->export);
     free(store->url);
     return code != COPY_EXIT_OK || copy_flush_stdout() ? code : COPY_EXIT_INTERNAL;
 }

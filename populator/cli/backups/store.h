@@ -3,11 +3,15 @@
 #pragma once
 #include "catalogue/catalogue.h"
 #include "cli/backups/options.h"
+#include "cli/backups/volume_export.h"
 #include "copy/arguments.h"
 #include "copy/signals.h"
 
 struct backups_store {
     const struct backups_settings *settings;
+    /* For a VolumeExport, `settings` points to this copy, which has its URL and schedule. */
+    struct backups_settings resolved;
+    struct backups_export export;
     const char *command; /* "verify" */
     struct copy_source login;
     char *url; /* of a source: an object beside the backups' folders */

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+/* backups/volume_export.c - reads the bucket's URL, credentials, CA and key from a VolumeExport. */
+#include "cli/backups/volume_export.h"
+
+#include "base/err.h"
+#include "cli/cluster_session.h"
+#include "cli/object_name.h"
+
+const char *backups_export_name(const char *argument)
+{
+    const char *name = cli_strip_kind(argument, DC_KUBE_VOLUMEEXPORT);
+
+    return dc_kube_is_name(name) ? name : NULL;
+}
+
+/* The option that can replace the object, or NULL if the user has set it. */
+static const char *find_unset_option(const struct copy_settings *o, const struct dc_need *need)
+{
+    if (need->kind == DC_NEEDS_CA)
+        return o->ca_file || o->insecure ? NULL : "--ca-file";
+    if (need->kind == DC_NEEDS_KEY)
+        return o->key ? NULL : "--key";
+    return o->user ? NULL : "--user";
+}
+
+static int read_credentials(struct cli_session *session, const struct copy_settings *options,
+                            struct backups_export *e, struct dc_err *err)
+{
+    struct dc_need needs[DC_MAX_NEEDS];
+    const size_t n = dc_source_needs(dc_json_at(e->object, "spec.destination"), needs);
+
+    for (const struct dc_need *need = needs; need < needs + n; need++) {
+        const char *option = find_unset_option(options, need);
+        dc_autojson json_t *object = NULL;
+
+        if (!option)
+            continue;
+        if (cli_get(session, dc_need_is_config_map(need) ? DC_KUBE_CONFIGMAP : DC_KUBE_SECRET,
+                    need->name, &object, err) != DC_KUBE_DONE) {
+            dc_err_append(err, ". To continue without it, set %s", option);
+            return -1;
+        }
+        if (dc_credentials_take(&e->credentials, need, object, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+static int read_destination(struct cli_session *session, const struct backups_settings *s,
+                            struct backups_export *e, struct dc_err *err)
+{
+    e->url = dc_json_str(e->object, "spec.destination.s3.url");
+    if (!e->url || !dc_json_text_is(e->object, "spec.source.kind", "WorkloadSnapshot"))
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "VolumeExport %s does not store a WorkloadSnapshot in a bucket",
+                       backups_export_name(s->url));
+    if (dc_json_text_is(e->object, "status.phase", "Scheduled") ||
+        dc_json_at(e->object, "status.snapshots"))
+        e->schedule = dc_json_str(e->object, "spec.source.name");
+    return read_credentials(session, &s->login, e, err);
+}
+
+enum copy_exit backups_export_read(const struct backups_settings *s, struct backups_export *ret,
+                                   struct dc_err *err)
+{
+    const char *name = backups_export_name(s->url);
+    struct cli_settings settings = s->cluster;
+    struct cli_session session = {0};
+
+    settings.ns = settings.source_ns ? settings.source_ns : settings.ns;
+    if (cli_session_open(&session, &settings, err) == 0 &&
+        cli_get(&session, DC_KUBE_VOLUMEEXPORT, name, &ret->object, err) == DC_KUBE_DONE)
+        (void)read_destination(&session, s, ret, err);
+    cli_session_close(&session);
+    if (ret->object || name != s->url || err->kind == DC_CANCELLED)
+        return cli_exit_of(err);
+    (void)dc_wrap(err,
+                  "%s is not a URL or a path that begins with / or ./, and cannot be read as a "
+                  "VolumeExport",
+                  name);
+    return COPY_EXIT_USAGE;
+}
+
+void backups_export_done(struct backups_export *e)
+{
+    json_decref(e->object);
+    dc_credentials_done(&e->credentials);
+}

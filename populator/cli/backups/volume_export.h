@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+/* backups/volume_export.h - reads the bucket's URL, credentials, CA and key from a VolumeExport. */
+#pragma once
+#include "agents/credentials.h"
+#include "cli/backups/options.h"
+
+struct backups_export {
+    json_t *object;
+    const char *url;
+    const char *schedule;              /* NULL for an export of a single snapshot */
+    struct dc_credentials credentials; /* except for those that an option overrides */
+};
+
+/* The name in "volumeexport/NAME" or "NAME", or NULL if the argument is something else. */
+const char *backups_export_name(const char *argument);
+/* *ret must be zeroed, and needs backups_export_done() even after a failure. */
+enum copy_exit backups_export_read(const struct backups_settings *s, struct backups_export *ret,
+                                   struct dc_err *err);
+void backups_export_done(struct backups_export *e);
