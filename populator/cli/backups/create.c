@@ -13,10 +13,10 @@
 #include "cli/backups/classes.h"
 #include "cli/backups/recovery.h"
 #include "cli/claims.h"
+#include "cli/wait.h"
 #include "copy/report.h"
 #include "kube/object.h"
 
-#define POLL_MS   1000u
 #define REPORT_MS 30000u /* between two lines about a volume that only grows */
 
 #define STATE_OF "persistent-state-for" /* the label of KubeVirt's claim for TPM and UEFI */
@@ -369,38 +369,58 @@ static int watch_claim(struct creation *c, const char *name, struct watched *w, 
     return w->filled ? report_object(c, claim, "filled", err) : 0;
 }
 
-static int await_volumes(struct creation *c, struct dc_err *err)
+struct volumes {
+    struct creation *creation;
+    struct watched *all; /* one for each document */
+    uint64_t moved_ms;
+};
+
+static enum cli_progress check_volumes(void *arg, struct dc_buf *state, struct dc_err *err)
 {
-    const json_t *documents = c->objects->documents, *claim;
-    dc_autofree struct watched *all = calloc(json_array_size(documents), sizeof *all);
+    struct volumes *v = arg;
+    struct creation *c = v->creation;
     const uint64_t patience_s = c->settings->cluster.patience_s;
+    const char *open = NULL;
+    const json_t *claim;
+    bool moved = false;
     size_t i;
 
-    if (!all)
-        return dc_fail(err, DC_NO_MEMORY, 0, "claims");
-    for (uint64_t moved_ms = dc_clock_ms();;) {
-        const char *open = NULL;
-        bool moved = false;
-
-        json_array_foreach (documents, i, claim) {
-            if (!backups_is_claim(claim) || all[i].filled ||
-                dc_json_texts_have(c->objects->lost, name_of(claim)))
-                continue;
-            if (watch_claim(c, name_of(claim), &all[i], &moved, err) != 0)
-                return -1;
-            open = all[i].filled ? open : name_of(claim);
-        }
-        if (!open)
-            return 0;
-        moved_ms = moved ? dc_clock_ms() : moved_ms;
-        if (dc_clock_ms() - moved_ms > patience_s * 1000)
-            return dc_fail(err, DC_PRECONDITION, 0,
-                           "no volume has made progress for %llu s, and the cluster keeps "
-                           "trying; decant status -n %s %s says why",
-                           (unsigned long long)patience_s, c->ns, open);
-        if (cli_pause(&c->session, POLL_MS, err) != 0)
-            return -1;
+    (void)state; /* Each PVC gets its own lines. */
+    json_array_foreach (c->objects->documents, i, claim) {
+        if (!backups_is_claim(claim) || v->all[i].filled ||
+            dc_json_texts_have(c->objects->lost, name_of(claim)))
+            continue;
+        if (watch_claim(c, name_of(claim), &v->all[i], &moved, err) != 0)
+            return CLI_FAILED;
+        open = v->all[i].filled ? open : name_of(claim);
     }
+    if (!open)
+        return CLI_DONE;
+    v->moved_ms = moved ? dc_clock_ms() : v->moved_ms;
+    if (dc_clock_ms() - v->moved_ms <= patience_s * 1000)
+        return CLI_WAITS;
+    (void)dc_fail(err, DC_PRECONDITION, 0,
+                  "no volume has made progress for %llu s, and the cluster keeps trying. To "
+                  "see why, run: kubectl decant status %s %s",
+                  (unsigned long long)patience_s, open, c->session.scope);
+    return CLI_FAILED;
+}
+
+static int await_volumes(struct creation *c, struct dc_err *err)
+{
+    dc_autofree struct watched *all =
+        calloc(json_array_size(c->objects->documents), sizeof *all);
+
+    if (!all)
+        return dc_fail(err, DC_NO_MEMORY, 0, "PVCs");
+    cli_set_unfinished(&c->session,
+                       "The recovery continues in the cluster, unless you delete the objects "
+                       "that it created. To follow it:\n  kubectl decant status -w %s\n",
+                       c->session.scope);
+    return cli_wait(&c->session, check_volumes, &(struct volumes){c, all, dc_clock_ms()}, 0,
+                    err) == CLI_DONE
+               ? 0
+               : -1;
 }
 
 /* --- The session --- */
@@ -436,7 +456,13 @@ enum copy_exit backups_create(const struct backups_settings *s,
     dc_autojson json_t *missing = json_array(), *items = json_array();
     struct creation c = {.settings = s, .objects = objects, .missing = missing, .items = items};
 
-    (void)run_creation(&c, err);
+    if (run_creation(&c, err) != 0 && c.session.interrupted)
+        (void)fputs(c.session.unfinished, stderr);
+    if (err->kind != DC_OK && c.session.timed_out) {
+        dc_err_clear(err);
+        (void)dc_fail(err, DC_TIMEOUT, 0, "timed out after %llu s",
+                      (unsigned long long)s->cluster.timeout_s);
+    }
     enum copy_exit code = c.code != COPY_EXIT_OK ? c.code : cli_exit_of(err);
     if (s->output == CLI_OUTPUT_JSON &&
         !copy_print_json(json_pack("{ss ss ss? sO sO so}", "result", copy_exit_name(code),

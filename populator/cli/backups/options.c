@@ -299,7 +299,7 @@ static const struct {
 void backups_tables_init(struct backups_tables *t, struct backups_settings *s)
 {
     *t = (struct backups_tables){0};
-    *s = (struct backups_settings){.cluster.patience_s = 600};
+    *s = (struct backups_settings){.cluster = {.command = "decant backups", .patience_s = 600}};
     for (size_t i = 0; i < BACKUPS_COMMANDS; i++) {
         struct dc_opt *o =
             commands[i].add_opts ? commands[i].add_opts(t->opts[i], s) : t->opts[i];
