@@ -32,7 +32,7 @@ file(CONFIGURE OUTPUT crds.c @ONLY
 
 decant_room(cli
     SOURCES backup_now.c check_bundles.c check_confinement.c check_install.c check_kinds.c check_run.c check_storage.c claims.c cluster_session.c doctor.c download.c download_export.c download_format.c download_target.c finding.c forward.c
-        complete.c object_name.c preflight.c wait.c
+        complete.c object_name.c preflight.c protection_watch.c wait.c
         archive_survey.c clone.c content.c import.c manifests.c new_pvc.c populate.c retry.c schedule.c stale_failure.c
         cache.c gateway_client.c hold.c images.c kept_volumes.c locate.c options.c protect.c snapshots.c status.c status_protection.c status_table.c text.c upload.c upload_claim.c upload_content.c upload_file.c ${CMAKE_CURRENT_BINARY_DIR}/rbac.c ${CMAKE_CURRENT_BINARY_DIR}/crds.c
         backups/classes.c backups/create.c backups/directory.c backups/files.c backups/list.c backups/options.c backups/prune.c backups/recover.c

@@ -81,6 +81,10 @@ int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope 
 
 /* --- Snapshots, schedules, backups and restores: status_protection.c --- */
 
+#define CLI_PROTECTION_KINDS 3
+extern const enum dc_kube_kind cli_protection_kinds[CLI_PROTECTION_KINDS];
+/* Append the health of an object of such a kind. Returns false if out of memory. */
+bool cli_add_protection_item(json_t *items, enum dc_kube_kind kind, const json_t *object);
 /* *ret is a new array with the health of each object. ns NULL: all namespaces. */
 int cli_list_protection(struct cli_session *s, const char *ns, json_t **ret,
                         struct dc_err *err);

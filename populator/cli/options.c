@@ -73,8 +73,8 @@ OPTION(ns, ns, STRING, "namespace", "NAMESPACE", .letter = 'n',
 OPTION(all_namespaces, everywhere, FLAG, "all-namespaces", NULL, .letter = 'A',
        .help = "Show objects in all namespaces.");
 OPTION(follow, watch, FLAG, "watch", NULL, .letter = 'w',
-       .help = "Keep showing changes to PVCs, with JSON as one object per line. If you specify "
-               "a PVC, exit when it is populated or has failed.");
+       .help = "Keep showing changes. JSON covers only PVCs, with one object per line. If you "
+               "specify a PVC, exit when it is populated or has failed.");
 OPTION(watch, watch, FLAG, "watch", NULL, .letter = 'w',
        .help = "Wait until the operation is complete or has failed.");
 

@@ -15,6 +15,7 @@
 #include "base/time/clock.h"
 #include "cli/claims.h"
 #include "cli/cluster_session.h"
+#include "cli/protection_watch.h"
 #include "cli/stale_failure.h"
 #include "cli/text.h"
 #include "kube/watch.h"
@@ -29,6 +30,7 @@ struct follow {
     const struct cli_scope *place;
     enum cli_output output;
     struct dc_kube_watch *watch[WATCHES];
+    struct cli_protection_watch protection;
     struct dc_loop_timer timer;
     struct cli_text how; /* columns 0: no terminal       */
     size_t drawn;        /* lines that stand there       */
@@ -68,7 +70,14 @@ static void draw_table(struct follow *f, const struct cli_claim_list *shown)
         (void)dc_buf_addf(&page, "\033[%zuA", f->drawn); /* up: ECMA-48, CUU */
     (void)dc_buf_adds(&page, "\r\033[J");                /* clear what is below: ED */
     size_t head = page.len;
+    dc_autobuf struct dc_buf protection = DC_BUF(CLI_PAGE_MAX);
+    cli_protection_watch_draw(&f->protection, &f->how, &protection);
+    const char *below = protection.data ? protection.data : "";
+    if (f->how.lines > 1)
+        f->how.lines -=
+            (unsigned)DC_MIN(cli_count_rows(below, f->how.columns), (size_t)f->how.lines - 1);
     cli_text_table(&f->how, shown->claims, shown->n, &page);
+    (void)dc_buf_adds(&page, below);
     f->drawn = cli_count_rows(page.failed ? "" : page.data + head, f->how.columns);
     if (!page.failed && cli_print(page.data, &f->err) != 0)
         end_watch(f, COPY_EXIT_INTERNAL);
@@ -89,10 +98,8 @@ static char *line_of(const struct follow *f, const struct cli_claim *c)
     return dc_buf_steal(&line);
 }
 
-static void print_change(struct follow *f, const struct cli_claim *c)
+static void print_if_new(struct follow *f, const char *key, const char *line)
 {
-    dc_autofree char *key = dc_asprintf("%s/%s", c->ns, c->name), *line = line_of(f, c);
-
     if (!key || !line)
         return; /* reported when it changes again */
     const char *before = json_string_value(json_object_get(f->reported, key));
@@ -101,6 +108,32 @@ static void print_change(struct follow *f, const struct cli_claim *c)
     (void)json_object_set_new(f->reported, key, json_string(line));
     if (cli_print(line, &f->err) != 0)
         end_watch(f, COPY_EXIT_INTERNAL);
+}
+
+static void print_change(struct follow *f, const struct cli_claim *c)
+{
+    dc_autofree char *key = dc_asprintf("%s/%s", c->ns, c->name), *line = line_of(f, c);
+
+    print_if_new(f, key, line);
+}
+
+static void print_protection_changes(struct follow *f)
+{
+    dc_autojson json_t *items = cli_protection_watch_items(&f->protection);
+
+    for (size_t i = 0; i < json_array_size(items) && !f->ended; i++) {
+        const json_t *item = json_array_get(items, i);
+        dc_autofree char *key =
+            dc_asprintf("%s %s/%s", dc_json_str(item, "type"), dc_json_str(item, "namespace"),
+                        dc_json_str(item, "name"));
+        dc_autobuf struct dc_buf line = DC_BUF(CLI_PAGE_MAX);
+
+        cli_text_cell(&line, key ? key : "", 0);
+        cli_text_cell(&line, dc_json_str(item, "health"), 0);
+        cli_text_clean(&line, dc_json_str(item, "message"));
+        (void)dc_buf_adds(&line, "\n");
+        print_if_new(f, key, line.data);
+    }
 }
 
 /* --- What has come --- */
@@ -144,13 +177,15 @@ static void on_time(struct dc_loop_timer *t)
     for (size_t i = 0;
          i < shown.n && !f->ended && (!f->how.columns || f->output != CLI_OUTPUT_TEXT); i++)
         print_change(f, &shown.claims[i]);
+    if (!f->how.columns)
+        print_protection_changes(f);
     if (f->place->name && !f->ended)
         check_claim(f, &shown);
 }
 
 static void draw_soon(struct follow *f)
 {
-    if (!f->timer.armed)
+    if (!f->timer.armed && f->watch[POPULATIONS])
         dc_loop_timer_arm(f->session->loop, &f->timer, DRAW_EVERY_MS);
 }
 
@@ -191,6 +226,12 @@ static int start_watches(struct follow *f, const char *selector, struct dc_err *
     const struct dc_kube_watch_events events = {
         .changed = on_changed, .synced = on_synced, .trouble = on_trouble, .arg = f};
 
+    /* Programs that read the JSON stream expect every object in it to describe a PVC. */
+    if (!selector && f->output == CLI_OUTPUT_TEXT &&
+        cli_protection_watch_start(f->session, f->place->ns, events, &f->protection, err) != 0)
+        return -1;
+    if (f->session->interrupted)
+        return 0;
     for (size_t i = 0; i < WATCHES; i++) {
         const struct dc_kube_watch_spec spec = {
             .kind = kinds[i], .ns = f->place->ns, .field_selector = selector};
@@ -232,6 +273,7 @@ static enum copy_exit watch_claims(struct cli_session *s, const struct cli_scope
             : NULL;
     for (size_t i = 0; i < WATCHES; i++)
         dc_kube_watch_stop(f.watch[i]);
+    cli_protection_watch_stop(&f.protection);
     json_decref(f.reported);
     if (done && cli_check_filled(s, done, &f.err) != 0)
         f.code = COPY_EXIT_WRONG;

@@ -6,6 +6,9 @@
 #include "cli/wait.h"
 #include "kube/object.h"
 
+const enum dc_kube_kind cli_protection_kinds[] = {
+    DC_KUBE_WORKLOADSNAPSHOT, DC_KUBE_VOLUMEEXPORT, DC_KUBE_WORKLOADRESTORE};
+
 static const char *get_type(enum dc_kube_kind kind, const json_t *object)
 {
     if (kind == DC_KUBE_WORKLOADSNAPSHOT)
@@ -35,7 +38,7 @@ static const char *get_health(const json_t *object, const json_t **ret_condition
     return "InProgress";
 }
 
-static bool add_item(json_t *items, enum dc_kube_kind kind, const json_t *object)
+bool cli_add_protection_item(json_t *items, enum dc_kube_kind kind, const json_t *object)
 {
     const json_t *condition;
     const char *health = get_health(object, &condition);
@@ -56,11 +59,10 @@ static bool add_item(json_t *items, enum dc_kube_kind kind, const json_t *object
 
 int cli_list_protection(struct cli_session *s, const char *ns, json_t **ret, struct dc_err *err)
 {
-    static const enum dc_kube_kind kinds[] = {DC_KUBE_WORKLOADSNAPSHOT, DC_KUBE_VOLUMEEXPORT,
-                                              DC_KUBE_WORKLOADRESTORE};
+    const enum dc_kube_kind *kinds = cli_protection_kinds;
     dc_autojson json_t *items = json_array();
 
-    for (size_t k = 0; k < DC_LEN(kinds); k++) {
+    for (size_t k = 0; k < CLI_PROTECTION_KINDS; k++) {
         const struct dc_kube_request list = {.ref = {.kind = kinds[k], .ns = ns}};
         dc_autojson json_t *objects = NULL;
         const enum dc_kube_answer answer = cli_list(s, &list, &objects, err);
@@ -71,7 +73,7 @@ int cli_list_protection(struct cli_session *s, const char *ns, json_t **ret, str
             cli_notify(s, "%ss are not shown: %s", dc_kube_resource(kinds[k])->kind, err->msg);
         dc_err_clear(err);
         for (size_t i = 0; i < json_array_size(objects); i++)
-            if (!add_item(items, kinds[k], json_array_get(objects, i)))
+            if (!cli_add_protection_item(items, kinds[k], json_array_get(objects, i)))
                 return dc_fail(err, DC_NO_MEMORY, 0, "status");
     }
     *ret = dc_steal(items);
