@@ -14,6 +14,7 @@ static const char *const short_names[DC_KUBE_KINDS][2] = {
     [DC_KUBE_POD] = {"po"},
     [DC_KUBE_PVC] = {"pvc"},
     [DC_KUBE_SNAPSHOT] = {"vs"},
+    [DC_KUBE_VOLUMEEXPORT] = {"vex"},
     [DC_KUBE_WORKLOADSNAPSHOT] = {"wsnap", "snapshot"},
     [DC_KUBE_WORKLOADRESTORE] = {"wrest", "restore"},
 };
