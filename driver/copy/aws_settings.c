@@ -151,9 +151,10 @@ static int take_services(struct copy_aws *aws, const struct ini_file *file, stru
         }
     }
     return exists ? 0
-                  : dc_fail(err, DC_BAD_INPUT, 0,
-                            "the profile names the section [services %.80s], which is missing",
-                            aws->services);
+                  : dc_fail(
+                        err, DC_BAD_INPUT, 0,
+                        "the profile references the section [services %.80s], which is missing",
+                        aws->services);
 }
 
 static int read_file(struct copy_aws *aws, const char *variable, const char *name,

@@ -67,7 +67,7 @@ int copy_hub_take(const char *word, struct copy_source *src, struct dc_err *err)
     if (!src->password || !copy_trim(src->password)[0]) {
         (void)snprintf(
             src->login_note, sizeof src->login_note,
-            "no token was sent: HF_TOKEN is not set, and hf auth login has kept none");
+            "no token was sent: HF_TOKEN is not set, and hf auth login has not stored one");
         return 0;
     }
     src->spec.password = src->password;

@@ -48,14 +48,14 @@ static struct dc_opt *add_opt_output(struct dc_opt *o, struct copy_settings *s)
 
 static struct dc_opt *add_opt_confinement(struct dc_opt *o, struct copy_settings *s)
 {
-    *o++ = (struct dc_opt){.name = "confinement",
-                           .kind = DC_OPT_CHOICE,
-                           .value = &s->confinement,
-                           .arg = DC_CONFINEMENT_WORDS,
-                           .help = "Parse images and the answers of servers in a child process "
-                                   "that can reach only the source and the target. auto uses "
-                                   "what the kernel allows, and says what is missing; "
-                                   "required fails instead. Default: auto."};
+    *o++ = (struct dc_opt){
+        .name = "confinement",
+        .kind = DC_OPT_CHOICE,
+        .value = &s->confinement,
+        .arg = DC_CONFINEMENT_WORDS,
+        .help = "Parse images and server responses in a sandboxed process that can reach only "
+                "the source and the target. auto uses what the kernel allows, and reports what "
+                "is missing; required fails instead. Default: auto."};
     return o;
 }
 
@@ -88,14 +88,13 @@ static struct dc_opt *opts_file(struct dc_opt *o, struct copy_settings *s)
                         .arg = "FILE",
                         .help = "Compress, and encrypt with the first identity in FILE, as "
                                 "age-keygen writes it. An interrupted push then starts over."};
-    *o++ = (struct dc_opt){
-        .name = "changes-since",
-        .kind = DC_OPT_STRING,
-        .value = &s->changes_since,
-        .arg = "FOLDER",
-        .help =
-            "Store only the blocks that differ from an earlier push. URL has to end in "
-            ".decant-chain, and FOLDER is beside its folder, with a chain of the same name."};
+    *o++ = (struct dc_opt){.name = "changes-since",
+                           .kind = DC_OPT_STRING,
+                           .value = &s->changes_since,
+                           .arg = "FOLDER",
+                           .help = "Store only the blocks that differ from an earlier push. "
+                                   "URL has to end in .decant-chain, and FOLDER is a sibling "
+                                   "of its directory that contains a chain of the same name."};
     *o++ = (struct dc_opt){
         .name = "lock-for",
         .kind = DC_OPT_STRING,
@@ -154,8 +153,8 @@ static struct dc_opt *opts_server(struct dc_opt *o, struct copy_settings *s)
         .value = &s->user,
         .arg = "NAME[:PASSWORD]",
         .help = "Access key ID and secret key, or user of a container registry. Without "
-                ":PASSWORD, it is read from the environment "
-                "variable DECANT_PASSWORD, which other users of this machine cannot see."};
+                ":PASSWORD, it is read from the environment variable DECANT_PASSWORD, which "
+                "other users of this computer cannot see."};
     o = add_opt_ca_file(o, s);
     *o++ = (struct dc_opt){.name = "insecure",
                            .kind = DC_OPT_FLAG,
@@ -172,7 +171,7 @@ static struct dc_opt *opts_server(struct dc_opt *o, struct copy_settings *s)
                            .value = &s->platform,
                            .arg = "ARCH",
                            .help = "Architecture of a disk in a container image, such as "
-                                   "arm64. Default: that of this machine."};
+                                   "arm64. Default: that of this computer."};
     return o;
 }
 
@@ -222,16 +221,16 @@ static const struct dc_manual_row environment[] = {
      "the run. The token service is AWS_ENDPOINT_URL_STS, else AWS_ENDPOINT_URL, else "
      "Amazon's."},
     {"GOOGLE_APPLICATION_CREDENTIALS",
-     "File with the key of a service account or with gcloud's login, for gs://. Without it, "
-     "only public objects can "
-     "be read."},
+     "File with the key of a service account or with gcloud's credentials, for gs://. Without "
+     "it, only public objects can be read."},
     {"HF_TOKEN, HF_ENDPOINT",
      "Token for hf://, and the hub or mirror. Default: no token, and https://huggingface.co."},
-    {"REGISTRY_AUTH_FILE, DOCKER_CONFIG", "Where podman and docker keep their logins, which "
-                                          "are used for docker:// unless --user is given."},
+    {"REGISTRY_AUTH_FILE, DOCKER_CONFIG",
+     "Where podman and docker store their credentials, which are used for docker:// unless "
+     "--user is given."},
     {"AWS_ENDPOINT_URL, AWS_REGION",
      "Server for s3://, such as https://minio.example.org, and its region. Default: those of "
-     "the profile in ~/.aws/config, else Amazon S3 and the region that the server names."},
+     "the profile in ~/.aws/config, else Amazon S3 and the region that the server reports."},
     {"TMPDIR", "Directory for temporary data of qcow2 images that cannot be read by range, for "
                "example from a pipe: a few MiB, or up to 4 GiB if tables follow their data. "
                "Default: /var/tmp."},
@@ -290,16 +289,15 @@ static struct dc_opt *opts_login(struct dc_opt *o, struct copy_settings *s)
                         .arg = "LINE",
                         .help = "HTTP header to send to the source, as \"Name: value\". It is "
                                 "not sent to other hosts after a redirect. Other users of this "
-                                "machine can see it on the command line. May be repeated."};
+                                "computer can see it on the command line. May be repeated."};
     *o++ = (struct dc_opt){
         .name = "user",
         .kind = DC_OPT_STRING,
         .value = &s->user,
         .arg = "NAME[:PASSWORD]",
-        .help =
-            "User for HTTP basic authentication or for a container registry, or access key ID "
-            "for s3://. Without :PASSWORD, the password is read from the environment variable "
-            "DECANT_PASSWORD, which other users of this machine cannot see."};
+        .help = "User for HTTP basic authentication or for a container registry, or access key "
+                "ID for s3://. Without :PASSWORD, the password is read from the environment "
+                "variable DECANT_PASSWORD, which other users of this computer cannot see."};
     *o++ = (struct dc_opt){
         .name = "key",
         .kind = DC_OPT_STRING,
@@ -364,7 +362,7 @@ static struct dc_opt *opts_registry(struct dc_opt *o, struct copy_settings *s)
         .value = &s->platform,
         .arg = "ARCH",
         .help = "Image to use if a container image exists for several platforms, such as arm64 "
-                "or linux/arm64. Default: the platform of this machine."};
+                "or linux/arm64. Default: the platform of this computer."};
     *o++ = (struct dc_opt){
         .name = "disk",
         .kind = DC_OPT_STRING,
@@ -416,11 +414,10 @@ static struct dc_opt *opts_image(struct dc_opt *o, struct copy_settings *s)
         .arg = "image|archive|files",
         .help =
             "Content of SOURCE: a disk image; a zip or tar archive (optionally compressed), "
-            "which is unpacked into the directory TARGET; or the files of a folder in a "
-            "bucket, of a model or of an OCI artifact, or one file on a web server. "
-            "Sparse files of an archive with more than "
-            "400,000 data ranges are refused. Default: files for hf:// and for a url of a "
-            "bucket that ends with a slash, else image."};
+            "which is unpacked into the directory TARGET; or the files under a prefix in a "
+            "bucket, in a model or in an OCI artifact, or one file on a web server. Sparse "
+            "files of an archive with more than 400,000 data ranges are refused. Default: "
+            "files for hf:// and for a bucket URL that ends with a slash, else image."};
     return o;
 }
 
@@ -446,47 +443,47 @@ static struct dc_opt *opts_choice_of_files(struct dc_opt *o, struct copy_setting
         .kind = DC_OPT_LIST,
         .value = &s->include,
         .arg = "PATTERN",
+        .help = "Copy only the files whose path matches, such as '*.json' or onnx/. The "
+                "wildcard * matches slashes too. A pattern that matches no file is an error. "
+                "May be repeated. Default: all files."};
+    *o++ = (struct dc_opt){
+        .name = "exclude",
+        .kind = DC_OPT_LIST,
+        .value = &s->exclude,
+        .arg = "PATTERN",
         .help =
-            "Take only the files whose path matches, such as '*.json' or onnx/. The wildcard * "
-            "matches slashes too. "
-            "A pattern that matches no file is an error. May be repeated. Default: all files."};
-    *o++ = (struct dc_opt){.name = "exclude",
-                           .kind = DC_OPT_LIST,
-                           .value = &s->exclude,
-                           .arg = "PATTERN",
-                           .help = "Leave out the files whose path matches, also if they are "
-                                   "included. May be repeated."};
+            "Skip the files whose path matches, even if they are included. May be repeated."};
     return o;
 }
 
 static struct dc_opt *opts_files(struct dc_opt *o, struct copy_settings *s)
 {
-    *o++ = (struct dc_opt){.name = "layout",
-                           .kind = DC_OPT_CHOICE,
-                           .value = &s->layout,
-                           .arg = "plain|hub-cache",
-                           .help = "For hf://: the files at the top of TARGET, or in the "
-                                   "folders in which programs look "
-                                   "for them if HF_HUB_CACHE is TARGET. Default: plain."};
-    *o++ =
-        (struct dc_opt){.name = "owner",
-                        .kind = DC_OPT_STRING,
-                        .value = &s->owner,
-                        .arg = "UID[:GID]",
-                        .help = "Owner of the files and folders that are copied, as numbers. "
-                                "Default: you, or for root the owners in an archive."};
+    *o++ = (struct dc_opt){
+        .name = "layout",
+        .kind = DC_OPT_CHOICE,
+        .value = &s->layout,
+        .arg = "plain|hub-cache",
+        .help = "For hf://: the files at the top of TARGET, or in the directories where "
+                "programs look for them if HF_HUB_CACHE is TARGET. Default: plain."};
+    *o++ = (struct dc_opt){.name = "owner",
+                           .kind = DC_OPT_STRING,
+                           .value = &s->owner,
+                           .arg = "UID[:GID]",
+                           .help = "Numeric owner of the copied files and directories. "
+                                   "Default: you, or for root the owners in an archive."};
     *o++ = (struct dc_opt){
         .name = "file-mode",
         .kind = DC_OPT_STRING,
         .value = &s->file_mode,
         .arg = "MODE",
         .help = "Permissions of those files, in octal. Default: as in an archive, else 0644."};
-    *o++ = (struct dc_opt){.name = "directory-mode",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->directory_mode,
-                           .arg = "MODE",
-                           .help = "Permissions of those folders, in octal; the owner needs "
-                                   "all. Default: as in an archive, else 0755."};
+    *o++ =
+        (struct dc_opt){.name = "directory-mode",
+                        .kind = DC_OPT_STRING,
+                        .value = &s->directory_mode,
+                        .arg = "MODE",
+                        .help = "Permissions of those directories, in octal. The owner must "
+                                "have all permissions. Default: as in an archive, else 0755."};
     return opts_choice_of_files(o, s);
 }
 
@@ -569,17 +566,13 @@ static void words_put(struct dc_word *w, struct copy_settings *s, bool target)
     *w++ = (struct dc_word){
         .name = "SOURCE",
         .value = &s->source,
-        .help =
-            "What to read: a file or block device (PATH or file:PATH), - for standard input, "
-            "an "
-            "http:// or https:// URL, an object in a bucket (s3://BUCKET/KEY or "
-            "gs://BUCKET/OBJECT), a folder there (s3://BUCKET/FOLDER/), a model or data set "
-            "(hf://OWNER/NAME[@REVISION], hf://datasets/OWNER/NAME), the disk in a container "
-            "image (docker://HOST/NAME:TAG, or "
-            "oci-archive:PATH for a tar file), an NBD export (nbd://HOST/EXPORT, "
-            "nbds://HOST/EXPORT with TLS, or nbd+unix:///EXPORT?socket=PATH), or blank:SIZE "
-            "for "
-            "zeros."};
+        .help = "What to read: a file or block device (PATH or file:PATH), - for standard "
+                "input, an http:// or https:// URL, an object in a bucket (s3://BUCKET/KEY or "
+                "gs://BUCKET/OBJECT), a prefix (s3://BUCKET/PREFIX/), a model or data set "
+                "(hf://OWNER/NAME[@REVISION], hf://datasets/OWNER/NAME), the disk in a "
+                "container image (docker://HOST/NAME:TAG, or oci-archive:PATH for a tar file), "
+                "an NBD export (nbd://HOST/EXPORT, nbds://HOST/EXPORT with TLS, or "
+                "nbd+unix:///EXPORT?socket=PATH), or blank:SIZE for zeros."};
     if (target)
         *w++ = (struct dc_word){
             .name = "TARGET",
@@ -599,12 +592,12 @@ static void opts_put(struct copy_tables *t, struct copy_settings *s)
     *o = (struct dc_opt){0};
     assert(o < &t->opts[COPY_COMMAND_COPY][COPY_OPTS_MAX]);
     o = t->opts[COPY_COMMAND_INSPECT];
-    *o++ = (struct dc_opt){.name = "files",
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->lists_files,
-                           .help = "SOURCE has files, as with decant copy --content files. Not "
-                                   "needed for hf://, and for a url "
-                                   "of a bucket that ends with a slash."};
+    *o++ = (struct dc_opt){
+        .name = "files",
+        .kind = DC_OPT_FLAG,
+        .value = &s->lists_files,
+        .help = "SOURCE contains files, as with decant copy --content files. Not needed for "
+                "hf://, and for a bucket URL that ends with a slash."};
     o = add_request_opts(opts_choice_of_files(o, s), s);
     o = opts_registry(opts_trust(opts_login(o, s), s), s);
     o = add_opt_output(add_opt_confinement(o, s), s);

@@ -36,7 +36,7 @@
  * in there again. In a qcow2 image it would be taken for the disk.
  */
 
-#define CONVERT "make a raw disk of it with \"decant copy DISK disk.img\", and push that"
+#define CONVERT "convert it to a raw disk with \"decant copy DISK disk.img\", and push that"
 #define AS_DISK "If it is a raw disk that only looks so, add --raw-disk"
 
 /* --- What DISK holds --- */
@@ -158,11 +158,11 @@ static int choose_by_url(const struct copy_settings *s, const struct content *c,
     else if (e->format != COPY_FILE_AUTO)
         *ret = e->format;
     else
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "URL ends in %s, a format that push does not write; end it in .img, "
-                       ".qcow2, .gz or .zst, "
-                       "or give --format to store it under this name anyway",
-                       e->text);
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "URL ends in %s, a format that push does not write; end it in .img, .qcow2, .gz or "
+            ".zst, or set --format to store it under this name anyway",
+            e->text);
     return 0;
 }
 

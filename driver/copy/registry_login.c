@@ -132,13 +132,13 @@ void copy_registry_login(const struct dc_reference *image, struct copy_source *s
             dc_secret_free(&src->user);
             dc_secret_free(&src->password);
             (void)snprintf(src->login_note, sizeof src->login_note,
-                           "no login was taken from %.200s: %.240s; use --user", paths[i],
+                           "no credentials were read from %.200s: %.240s; use --user", paths[i],
                            why.msg);
         } else if (src->user) {
             src->spec.user = src->user;
             src->spec.password = src->password;
             (void)snprintf(src->login_note, sizeof src->login_note,
-                           "the login was taken from %.200s", paths[i]);
+                           "the credentials are from %.200s", paths[i]);
         }
     }
     for (size_t i = 0; i < DC_LEN(paths); i++)

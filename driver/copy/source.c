@@ -105,7 +105,7 @@ static int make_url(const char *word, char **ret, struct dc_err *err)
     if (aws.region)
         (void)dc_buf_addf(&url, "#%s", aws.region);
     *ret = dc_buf_steal(&url);
-    return *ret ? 0 : dc_fail(err, DC_BAD_INPUT, 0, "the url is too long");
+    return *ret ? 0 : dc_fail(err, DC_BAD_INPUT, 0, "the URL is too long");
 }
 
 int copy_object_take(const char *word, struct copy_source *src, struct dc_err *err)
@@ -113,8 +113,9 @@ int copy_object_take(const char *word, struct copy_source *src, struct dc_err *e
     DC_AUTO(dc_object_url_done) struct dc_object_url url = {0};
 
     if (!has_key(word) && !src->has_files)
-        return dc_fail(err, DC_BAD_INPUT, 0, "\"%s\" names no object; expected %sBUCKET/OBJECT",
-                       word, is_google(word) ? COPY_GOOGLE_SCHEME : COPY_S3_SCHEME);
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "\"%s\" does not specify an object; expected %sBUCKET/OBJECT", word,
+                       is_google(word) ? COPY_GOOGLE_SCHEME : COPY_S3_SCHEME);
     if (make_url(word, &src->path, err) != 0 ||
         (src->has_files ? dc_folder_url_parse : dc_object_url_parse)(src->path, &url, err) != 0)
         return -1;
@@ -152,7 +153,7 @@ static void note_gcloud_login(struct copy_source *src)
 
     if (path && access(path, F_OK) == 0)
         (void)snprintf(src->login_note, sizeof src->login_note,
-                       "to use gcloud's login, set GOOGLE_APPLICATION_CREDENTIALS=%.400s",
+                       "to use gcloud's credentials, set GOOGLE_APPLICATION_CREDENTIALS=%.400s",
                        path);
 }
 
@@ -174,7 +175,7 @@ static int read_google_key(struct copy_source *src, struct dc_err *err)
     size_t n = fd < 0 ? 0 : dc_file_read_at(fd, src->password, KEY_FILE_MAX, 0);
     if (n == 0 || n == KEY_FILE_MAX)
         return dc_fail(err, DC_BAD_INPUT, errno,
-                       "%s, which GOOGLE_APPLICATION_CREDENTIALS names, is not a key", path);
+                       "%s, from GOOGLE_APPLICATION_CREDENTIALS, is not a key", path);
     src->spec.password = src->password;
     return 0;
 }
@@ -273,11 +274,11 @@ static int file_take(const char *word, struct copy_source *src, struct dc_err *e
         path += has_prefix(path, "//localhost/") ? strlen("//localhost") : 2; /* RFC 8089, 2 */
         if (path[0] != '/')
             return dc_fail(err, DC_BAD_INPUT, 0,
-                           "SOURCE \"%s\" names a host; expected file:///PATH or file:PATH",
+                           "SOURCE \"%s\" includes a host; expected file:///PATH or file:PATH",
                            word);
     }
     if (path[0] == '\0')
-        return dc_fail(err, DC_BAD_INPUT, 0, "SOURCE \"%s\" names no file", word);
+        return dc_fail(err, DC_BAD_INPUT, 0, "SOURCE \"%s\" does not specify a file", word);
     /* RFC 8089: in a url %20 is a blank; but a file may have such a name, and is meant then. */
     if (path != word && strchr(path, '%') && access(path, F_OK) != 0) {
         src->path = dc_url_unescape(path);

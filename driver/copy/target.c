@@ -68,7 +68,7 @@ static int missing_check(const struct copy_settings *s, struct dc_err *err)
             s->target);
     if (is_among_devices(s->target))
         return dc_fail(err, DC_DEVICE, 0,
-                       "TARGET %s: there is no such device, and no file is made in the "
+                       "TARGET %s: there is no such device, and no file is created in the "
                        "directory of devices",
                        s->target);
     if (lstat(s->target, &st) == 0)
@@ -82,9 +82,8 @@ static int present_check(const struct copy_settings *s, const struct stat *st,
     if (S_ISDIR(st->st_mode)) {
         if (s->content != COPY_CONTENT_ARCHIVE)
             return dc_fail(err, DC_BAD_INPUT, 0,
-                           "TARGET %s is a directory, which takes archives: give --content "
-                           "archive, or the name of a file in it; for a folder or an artifact, "
-                           "--content files",
+                           "TARGET %s is a directory, but a disk image needs a file name. For "
+                           "other content, set --content archive or --content files",
                            s->target);
         *ret = DC_TARGET_DIRECTORY;
         return 0;
@@ -95,8 +94,8 @@ static int present_check(const struct copy_settings *s, const struct stat *st,
                        s->target);
     if (S_ISREG(st->st_mode) && is_among_devices(s->target))
         return dc_fail(err, DC_DEVICE, 0,
-                       "TARGET %s is a regular file in the directory of devices, left there "
-                       "by mistake; remove it, and give the device",
+                       "TARGET %s is a regular file in the directory of devices, left there by "
+                       "mistake; remove it, and specify the device",
                        s->target);
     if (!S_ISREG(st->st_mode) && !S_ISBLK(st->st_mode))
         return dc_fail(err, DC_DEVICE, 0,
@@ -158,8 +157,8 @@ int copy_target_take(const struct copy_settings *s, const struct copy_source *so
 
     if (strcmp(s->target, "-") == 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "TARGET -: standard output cannot be filled; expected a block device or "
-                       "a file; a file of this name is ./-");
+                       "TARGET -: standard output cannot be a target; expected a block device "
+                       "or a file; a file of this name is ./-");
     if (is_source(source, s->target))
         return dc_fail(err, DC_BAD_INPUT, 0, "SOURCE and TARGET are the same");
     int rc =

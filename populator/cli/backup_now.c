@@ -26,13 +26,14 @@ static enum cli_progress follow_snapshot(const json_t *schedule, const char *nam
         const bool is_starting = dc_json_text_is(schedule, "status.startingSnapshot", name);
 
         (void)dc_buf_addf(text, "snapshot %s %s%s", name,
-                          is_starting ? "is being created; the schedule says: " : "was deleted",
+                          is_starting ? "is being created; the schedule reports: "
+                                      : "was deleted",
                           is_starting ? get_message(schedule, "Scheduled") : "");
         return is_starting ? CLI_WAITS : CLI_FAILED;
     }
     const char *missing = dc_snapshot_missing_claim(snapshot);
     if (dc_json_bool(snapshot, "status.readyToUse") && missing) {
-        (void)dc_buf_addf(text, "snapshot %s lacks claim %s; see its status.excludedVolumes",
+        (void)dc_buf_addf(text, "snapshot %s lacks PVC %s; see its status.excludedVolumes",
                           name, missing);
         return CLI_FAILED;
     }
@@ -142,9 +143,9 @@ static int make_request(struct request *r, struct dc_err *err)
                            r->settings->object, r->session.scope);
         if (!dc_json_str(schedule, "spec.schedule"))
             return dc_fail(err, DC_BAD_INPUT, 0,
-                           "WorkloadSnapshot %s has no schedule; `kubectl decant snapshots` "
-                           "shows those that have one",
-                           r->settings->object);
+                           "WorkloadSnapshot %s has no schedule. To list schedules, run: "
+                           "kubectl decant snapshots %s",
+                           r->settings->object, r->session.scope);
         (void)snprintf(r->before, sizeof r->before, "%s",
                        dc_json_text_or_empty(schedule, "status.lastRequest.name"));
         dc_clock_rfc3339(dc_clock_wall_ms(), true, now);
@@ -168,8 +169,8 @@ static int read_progress(struct request *r, enum cli_progress *ret, struct dc_bu
     if (!r->snapshot[0]) {
         const bool is_withdrawn = !dc_json_str(schedule, "spec.backupRequest");
 
-        (void)dc_buf_addf(text, "%s; the schedule says: %s",
-                          is_withdrawn ? "somebody has removed the request"
+        (void)dc_buf_addf(text, "%s; the schedule reports: %s",
+                          is_withdrawn ? "the request was removed"
                                        : "the snapshot has not begun",
                           get_message(schedule, "Scheduled"));
         *ret = is_withdrawn ? CLI_FAILED : CLI_WAITS;

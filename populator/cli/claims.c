@@ -80,10 +80,11 @@ static bool read_bare(const json_t *claim, struct cli_claim *ret)
     ret->state = bound ? DC_STATE_DONE : DC_STATE_PROGRESSING;
     ret->node = ret->last_error = "";
     ret->reason = bound ? "" : "NotSeen";
-    ret->message = bound ? ""
-                   : ret->waiting_s <= CLI_FIRST_REPORT_S
-                       ? "waiting for the controller"
-                       : "no controller has reported on it yet; `decant doctor` says why";
+    ret->message =
+        bound ? ""
+        : ret->waiting_s <= CLI_FIRST_REPORT_S
+            ? "waiting for the controller"
+            : "no controller has reported on it yet. To see why, run: kubectl decant doctor";
     if (!dc_is_our_claim(claim)) {
         ret->phase = "Failed";
         ret->reason = "InvalidSource";
@@ -292,7 +293,7 @@ int cli_check_filled(struct cli_session *s, const json_t *claim, struct dc_err *
     if (!cli_claim_is_unfilled(claim, volume, population))
         return 0;
     return dc_fail(err, DC_PRECONDITION, 0,
-                   "claim %s/%s is Bound to a volume that was not filled for it; kubectl "
-                   "describe pvc %s says what to do",
-                   ns, name, name);
+                   "PVC %s/%s is Bound to a volume that was not populated for it. For details, "
+                   "run: kubectl describe pvc %s %s",
+                   ns, name, name, s->scope);
 }

@@ -68,7 +68,7 @@ int cli_export_find(struct cli_export *e, struct dc_err *err)
     if (got == DC_KUBE_DONE && !is_of_workload &&
         !dc_json_text_is(found, "spec.source.name", e->claim))
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "VolumeExport %s/%s is of claim %s; delete it first", e->ns, e->claim,
+                       "VolumeExport %s/%s exports PVC %s; delete it first", e->ns, e->claim,
                        dc_json_text_or_empty(found, "spec.source.name"));
     if (is_of_workload && e->settings->format != CLI_FORMAT_MANIFESTS)
         return dc_fail(

@@ -105,10 +105,10 @@ static int check_marks(struct hold *h, bool *ret_waits, struct dc_err *err)
             continue;
         found++;
         if (h->release && dc_json_text_is(backup, "hold", "Foreign"))
-            return dc_fail(
-                err, DC_EXISTS, 0,
-                "somebody else holds backup %s; delete the object .decant-hold in its folder",
-                h->name);
+            return dc_fail(err, DC_EXISTS, 0,
+                           "somebody else holds backup %s; delete the object .decant-hold in "
+                           "its directory",
+                           h->name);
         if (!h->release && dc_json_text_is(backup, "hold", "Incomplete"))
             return dc_fail(err, DC_NOT_FOUND, 0,
                            "objects of backup %s were deleted; hold another backup", h->name);

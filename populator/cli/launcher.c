@@ -20,7 +20,7 @@ enum { EXIT_NOT_STARTED = 127 }; /* as of a shell */
 static int fail(const char *path)
 {
     (void)fprintf(stderr,
-                  "kubectl-decant: %s: %s. Keep this program beside the folder lib of its "
+                  "kubectl-decant: %s: %s. Keep this program beside the lib directory of its "
                   "archive, and put a symbolic link to it into PATH\n",
                   path, strerror(errno));
     return EXIT_NOT_STARTED;

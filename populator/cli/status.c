@@ -142,12 +142,12 @@ static void print_protection_changes(struct follow *f)
 static void check_claim(struct follow *f, const struct cli_claim_list *shown)
 {
     if (shown->n == 0 && f->seen) {
-        (void)dc_fail(&f->err, DC_NOT_FOUND, 0, "claim %s/%s was deleted", f->place->ns,
+        (void)dc_fail(&f->err, DC_NOT_FOUND, 0, "PVC %s/%s was deleted", f->place->ns,
                       f->place->name);
         end_watch(f, COPY_EXIT_CLUSTER);
     } else if (shown->n == 0) {
         (void)dc_fail(&f->err, DC_NOT_FOUND, 0,
-                      "namespace %s has no claim %s that names a source of Decant",
+                      "namespace %s has no PVC %s that references an Import, Clone or Upload",
                       f->place->ns, f->place->name);
         end_watch(f, COPY_EXIT_CLUSTER);
     } else if (cli_claim_done(&shown->claims[0])) {
@@ -321,8 +321,8 @@ static int print_status(struct cli_session *s, const struct cli_scope *place,
         return -1;
     if (place->name && shown.n == 0)
         return dc_fail(err, DC_NOT_FOUND, 0,
-                       "namespace %s has no claim %s that names a source of Decant", place->ns,
-                       place->name);
+                       "namespace %s has no PVC %s that references an Import, Clone or Upload",
+                       place->ns, place->name);
     if (!place->name && cli_list_protection(s, place->ns, &shown.protection, err) != 0)
         return -1;
     if (!place->ns && cli_list_kept_volumes(s, &shown.kept, err) != 0)

@@ -183,7 +183,7 @@ static void write_summary(const struct cli_claim *claims, size_t n, struct dc_bu
 {
     const char *sep = ": ";
 
-    (void)dc_buf_addf(out, "%zu %s", n, n == 1 ? "claim" : "claims");
+    (void)dc_buf_addf(out, "%zu %s", n, n == 1 ? "PVC" : "PVCs");
     for (size_t i = 0; i < n; i++) {
         size_t same = 0;
         bool first = true;
@@ -275,10 +275,11 @@ int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope 
         return cli_print_json(as_json(s), err);
     cli_terminal(&how.columns, &lines);
     if (s->n == 0 && place->ns)
-        (void)dc_buf_addf(&page, "namespace %s has no claims that name a source of Decant\n",
-                          place->ns);
+        (void)dc_buf_addf(
+            &page, "namespace %s has no PVCs that reference an Import, Clone or Upload\n",
+            place->ns);
     else if (s->n == 0)
-        (void)dc_buf_adds(&page, "no claim names a source of Decant\n");
+        (void)dc_buf_adds(&page, "no PVC references an Import, Clone or Upload\n");
     else
         cli_text_table(&how, s->claims, s->n, &page);
     cli_format_protection(&how, s->protection, &page);

@@ -230,8 +230,8 @@ static enum step try_once(struct upload *u, struct dc_err *err)
         if (u->sending)
             return STEP_DONE;
         (void)dc_fail(err, DC_PRECONDITION, 0,
-                      "claim %s/%s is filled already; a claim takes one upload: use another "
-                      "name, or delete it",
+                      "PVC %s/%s is already populated, and accepts only one upload. Choose "
+                      "another name for --to",
                       u->awaited.ns, u->awaited.claim);
         return STEP_FAILED;
     case CLI_AWAITS_FAILED:
@@ -301,7 +301,7 @@ static int print_report(const struct upload *u, struct dc_err *err)
         text = cli_format_json(j);
     } else {
         text =
-            dc_asprintf("%s/%s is filled: %s in %.1f s, %s/s%s%s%s%s\n", u->awaited.ns,
+            dc_asprintf("%s/%s is populated: %s in %.1f s, %s/s%s%s%s%s\n", u->awaited.ns,
                         u->awaited.claim, dc_size_text(u->image.size, size), seconds,
                         dc_size_text((uint64_t)((double)sent / DC_MAX(seconds, 0.001)), rate),
                         u->resumed > 0 ? ", gone on at " : "",

@@ -77,12 +77,11 @@ static int check_claim(const struct cli_upload_claim *a, const json_t *claim,
     const char *kind = dc_json_text_or_empty(claim, "spec.dataSourceRef.kind");
 
     if (!dc_takes_upload(claim))
-        return dc_fail(
-            err, DC_PRECONDITION, 0,
-            "claim %s/%s takes its data from %s%s%s, and not from an Upload; a claim "
-            "cannot be given another source: use another name",
-            a->ns, a->claim, kind[0] ? kind : "nowhere", kind[0] ? " " : "",
-            dc_json_text_or_empty(claim, "spec.dataSourceRef.name"));
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "PVC %s/%s takes its data from %s%s%s, and not from an Upload. Choose "
+                       "another name for --to",
+                       a->ns, a->claim, kind[0] ? kind : "nowhere", kind[0] ? " " : "",
+                       dc_json_text_or_empty(claim, "spec.dataSourceRef.name"));
     return 0;
 }
 
@@ -105,7 +104,7 @@ static int check_upload(const struct cli_upload_claim *a, const json_t *upload,
     if (a->checksum && strcasecmp(has, a->checksum) != 0)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "Upload %s/%s %s%s, and this file is %s; it cannot be changed any more: "
-                       "delete claim and Upload, or send without --checksum",
+                       "delete the PVC and the Upload, or send without --checksum",
                        a->ns, a->upload, has[0] ? "wants " : "has no checksum", has,
                        a->checksum);
     return 0;
@@ -265,7 +264,7 @@ static enum cli_progress check_ready(void *arg, struct dc_buf *state, struct dc_
         return take_access(a, state, err);
     }
     if (a->failed) {
-        (void)dc_fail(err, DC_PRECONDITION, 0, "claim %s/%s has failed: %s", a->ns, a->claim,
+        (void)dc_fail(err, DC_PRECONDITION, 0, "PVC %s/%s has failed: %s", a->ns, a->claim,
                       state->data ? state->data : "");
     } else if (dc_json_text_is(ready, "reason", "NoGateway")) {
         (void)dc_fail(err, DC_PRECONDITION, 0, "%s", dc_json_text_or_empty(ready, "message"));

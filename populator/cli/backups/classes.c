@@ -51,7 +51,7 @@ static bool set_class(struct mapping *m, json_t *spec, const char *old)
         return dc_json_put(spec, CLASS, json_string(class));
     if (is_new)
         copy_line(stderr,
-                  "decant backups recover: the cluster has no storage class %s, so its default "
+                  "decant backups recover: the cluster has no StorageClass %s, so its default "
                   "is used; --storage-class %s=NAME chooses another",
                   old, old);
     (void)json_object_del(spec, CLASS); /* may be absent */
@@ -93,8 +93,8 @@ int backups_choose_classes(const struct dc_opt_list *given, const json_t *classe
         (void)snprintf(old, sizeof old, "%.*s", (int)strcspn(word, "="), word);
         if (is && (!is[1] || !dc_json_texts_have(seen, old)))
             return dc_fail(err, DC_BAD_INPUT, 0,
-                           "--storage-class %.100s: expected NAME, or OLD=NEW with a class "
-                           "that the backup has recorded: %s",
+                           "--storage-class %.100s: expected NAME, or OLD=NEW with a "
+                           "StorageClass that the backup has recorded: %s",
                            word,
                            json_array_size(seen) > 0
                                ? backups_join_names(seen, names, sizeof names)
@@ -127,7 +127,7 @@ int backups_check_class(const json_t *claim, const json_t *classes, struct dc_er
     }
     return dc_fail(
         err, DC_NOT_FOUND, 0,
-        "the cluster has no %sstorage class%s%.100s; give --storage-class one of: %s",
+        "the cluster has no %sStorageClass%s%.100s; set --storage-class to one of: %s",
         wanted ? "" : "default ", wanted ? " " : "", wanted ? wanted : "",
         names.len > 0 ? names.data : "(it has none)");
 }

@@ -130,8 +130,8 @@ static int check_machine_state(struct creation *c, const json_t *machine, struct
             continue;
         c->obstacles++;
         copy_line(stderr,
-                  "decant backups recover: claim %s has another TPM and UEFI state for machine "
-                  "%s; delete it, or remove its label " STATE_OF,
+                  "decant backups recover: PVC %s has another TPM and UEFI state for VM %s; "
+                  "delete it, or remove its label " STATE_OF,
                   name_of(claim), of);
     }
     return 0;
@@ -157,7 +157,7 @@ static int check_login(struct creation *c, json_t *login, struct dc_err *err)
         c->obstacles++;
         copy_line(stderr,
                   "decant backups recover: Secret %s exists, and lacks the key %s; add it, or "
-                  "give --key-secret another name",
+                  "set --key-secret to another name",
                   name_of(login), c->objects->key);
         return 0;
     }
@@ -171,10 +171,10 @@ static int check_login(struct creation *c, json_t *login, struct dc_err *err)
         err, DC_NOT_FOUND, 0,
         "the volumes are read with %s %.100s, which namespace %s lacks; create it, or %s",
         is_secret ? "Secret" : "ConfigMap", name_of(login), c->ns,
-        !is_secret ? "add --create-secrets and --ca-file, or give --ca-config-map another name "
-                     "or an empty one"
-        : c->settings->create_secrets ? "give this command a login"
-                                      : "add --create-secrets, or name another one");
+        !is_secret ? "add --create-secrets and --ca-file, or set --ca-config-map to another "
+                     "name or an empty one"
+        : c->settings->create_secrets ? "provide credentials with --user"
+                                      : "add --create-secrets, or specify another one");
 }
 
 static int check_document(struct creation *c, json_t *document, struct dc_err *err)
@@ -320,10 +320,9 @@ static int tie_state_to_machine(struct creation *c, struct dc_err *err)
         if (!body)
             return dc_fail(err, DC_NO_MEMORY, 0, "objects");
         if (cli_ask_one(&c->session, &patch, &made, err) != DC_KUBE_DONE)
-            return dc_wrap(err,
-                           "claim %s did not get its machine as owner; the same command goes "
-                           "on from there",
-                           name_of(claim));
+            return dc_wrap(
+                err, "PVC %s could not be assigned to its VM; run the same command to continue",
+                name_of(claim));
     }
     return 0;
 }
@@ -350,12 +349,12 @@ static int watch_claim(struct creation *c, const char *name, struct watched *w, 
                    err) != 0)
         return -1;
     if (!claim || !cli_claim_read(claim, population, dc_clock_wall_ms(), &is))
-        return dc_fail(err, DC_PRECONDITION, 0, "claim %s was deleted or replaced", name);
+        return dc_fail(err, DC_PRECONDITION, 0, "PVC %s was deleted or replaced", name);
     w->filled = dc_json_text_is(claim, "status.phase", "Bound");
     if (w->filled && cli_check_filled(&c->session, claim, err) != 0)
         return -1;
     if (!w->filled && cli_claim_failed(&is))
-        return dc_fail(err, DC_PRECONDITION, 0, "claim %s has failed (%s): %s", name, is.reason,
+        return dc_fail(err, DC_PRECONDITION, 0, "PVC %s has failed (%s): %s", name, is.reason,
                        is.message);
     (void)snprintf(says, sizeof says, "%s %s", is.phase, is.reason);
     if (!w->filled && (strcmp(says, w->said) != 0 || dc_clock_ms() - w->said_ms >= REPORT_MS)) {
@@ -442,10 +441,11 @@ static int run_creation(struct creation *c, struct dc_err *err)
     }
     if (c->settings->output == CLI_OUTPUT_TEXT && cluster->watch)
         copy_line(stdout, "%s is recovered in namespace %s%s", c->objects->backup, c->ns,
-                  json_array_size(c->objects->lost) > 0 ? ", but for its damaged volumes" : "");
+                  json_array_size(c->objects->lost) > 0 ? ", except for its damaged volumes"
+                                                        : "");
     else if (c->settings->output == CLI_OUTPUT_TEXT)
         copy_line(stdout,
-                  "%s is being recovered; decant status -n %s shows how far its volumes are",
+                  "%s is being recovered. To follow it, run: kubectl decant status -w -n %s",
                   c->objects->backup, c->ns);
     return 0;
 }

@@ -69,7 +69,7 @@ static int choose_volume(struct reading *r, struct dc_err *err)
             r->backup->name);
     if (!r->volume || (!wanted && json_array_size(names) > 1))
         return backups_fail(&r->store, USAGE, err,
-                            "give --volume one of the volumes with files in %s: %s",
+                            "set --volume to one of the volumes with files in %s: %s",
                             r->backup->name, backups_join_names(names, text, sizeof text));
     return 0;
 }
@@ -237,7 +237,7 @@ static int save_entry(struct reading *r, struct dc_tar_entries *tar,
     }
     if (e->symlink)
         return backups_fail(&r->store, USAGE, err,
-                            "%.200s is a link to %.200s; name the file itself", path,
+                            "%.200s is a link to %.200s; specify the file itself", path,
                             e->symlink);
     if (!S_ISREG(e->mode))
         return backups_fail(&r->store, USAGE, err, "%.300s is not a regular file", path);
@@ -299,7 +299,7 @@ static int extract_file(struct reading *r, struct dc_err *err)
         return dc_fail(err, DC_NO_MEMORY, 0, "--to");
     if (lstat(s->to, &st) == 0)
         return dc_fail(err, DC_EXISTS, 0,
-                       "%s exists, and is not replaced; give --to another name", s->to);
+                       "%s exists, and is not replaced; choose another name for --to", s->to);
     dc_autoclose int fd = mkostemp(part, O_CLOEXEC);
     if (fd < 0)
         return dc_fail(err, DC_DEVICE, errno, "--to %s", s->to);

@@ -59,7 +59,7 @@ static struct dc_opt *add_bucket_opts(struct dc_opt *o, struct backups_settings 
         .value = &s->login.key,
         .arg = "FILE",
         .help = "File with the age identities of encrypted backups. A backup that is not "
-                "encrypted is then not taken, as anybody could have written it."};
+                "encrypted is then rejected, because anybody could have written it."};
     return o;
 }
 
@@ -69,7 +69,7 @@ static struct dc_opt *add_verify_opts(struct dc_opt *o, struct backups_settings 
         .name = "all",
         .kind = DC_OPT_FLAG,
         .value = &s->all,
-        .help = "Verify all backups, or all of the schedule NAME, but for unfinished ones."};
+        .help = "Verify all backups, or all of the schedule NAME, except for unfinished ones."};
     return o;
 }
 
@@ -79,11 +79,11 @@ static struct dc_opt *add_files_opts(struct dc_opt *o, struct backups_settings *
                            .kind = DC_OPT_STRING,
                            .value = &s->volume,
                            .arg = "NAME",
-                           .help = "Name of the claim. Default: the only volume with files."};
+                           .help = "Name of the PVC. Default: the only volume with files."};
     *o++ = (struct dc_opt){.name = "salvage",
                            .kind = DC_OPT_FLAG,
                            .value = &s->salvage,
-                           .help = "Read around damaged blocks, and say what they have cost."};
+                           .help = "Read around damaged blocks, and report what is lost."};
     return o;
 }
 
@@ -163,13 +163,13 @@ static struct dc_opt *add_prune_opts(struct dc_opt *o, struct backups_settings *
                         .kind = DC_OPT_LIST,
                         .value = &s->forgotten,
                         .arg = "NAME",
-                        .help = "Let the last copy of this claim be deleted. May be repeated."};
+                        .help = "Let the last copy of this PVC be deleted. May be repeated."};
     *o++ = (struct dc_opt){.name = "forget-key",
                            .kind = DC_OPT_LIST,
                            .value = &s->forgotten_keys,
                            .arg = "NAME",
-                           .help = "Let backups be deleted that need this key, which `decant "
-                                   "backups list` names. May be repeated."};
+                           .help = "Allow deleting backups that need this key, as `decant "
+                                   "backups list` shows it. May be repeated."};
     *o++ = (struct dc_opt){.name = "dry-run",
                            .kind = DC_OPT_FLAG,
                            .value = &s->dry_run,
@@ -186,25 +186,26 @@ static struct dc_opt *add_rewrite_opts(struct dc_opt *o, struct backups_settings
                            .arg = "NAME",
                            .help = "Namespace to recover into, which is created if it does not "
                                    "exist. Default: that of the context."};
-    *o++ = (struct dc_opt){.name = "storage-class",
-                           .kind = DC_OPT_LIST,
-                           .value = &s->classes,
-                           .arg = "[OLD=]NAME",
-                           .help = "Storage class for the claims that had the class OLD, or "
-                                   "for all others. May be repeated. Default: each claim's own "
-                                   "class if the cluster has it, else the cluster's default."};
+    *o++ =
+        (struct dc_opt){.name = "storage-class",
+                        .kind = DC_OPT_LIST,
+                        .value = &s->classes,
+                        .arg = "[OLD=]NAME",
+                        .help = "StorageClass for the PVCs that used OLD, or for all others. "
+                                "May be repeated. Default: each PVC's original StorageClass if "
+                                "the cluster has it, else the cluster's default."};
     *o++ = (struct dc_opt){.name = "bucket-url",
                            .kind = DC_OPT_STRING,
                            .value = &s->bucket_url,
                            .arg = "URL",
-                           .help = "The same folder as URL, as the nodes of the cluster reach "
-                                   "it. Default: where this command reads it."};
+                           .help = "The URL at which the cluster's nodes can reach the same "
+                                   "backups. Default: where this command reads it."};
     *o++ = (struct dc_opt){
         .name = "secret",
         .kind = DC_OPT_STRING,
         .value = &s->secret,
         .arg = "NAME",
-        .help = "Secret with the login of the bucket. Default: the name in the backup."};
+        .help = "Secret with the credentials for the bucket. Default: the name in the backup."};
     *o++ = (struct dc_opt){.name = "ca-config-map",
                            .kind = DC_OPT_STRING,
                            .value = &s->ca_config_map,
@@ -220,9 +221,10 @@ static struct dc_opt *add_rewrite_opts(struct dc_opt *o, struct backups_settings
     *o++ = (struct dc_opt){.name = "create-secrets",
                            .kind = DC_OPT_FLAG,
                            .value = &s->create_secrets,
-                           .help = "Create those Secrets and that ConfigMap from what this "
-                                   "command uses itself, unless they exist. Whoever may read "
-                                   "Secrets in the namespace then has your login and key."};
+                           .help =
+                               "Create those Secrets and that ConfigMap from what this command "
+                               "uses itself, unless they exist. Whoever may read Secrets in "
+                               "the namespace can then read your credentials and key."};
     return o;
 }
 
@@ -233,13 +235,13 @@ static struct dc_opt *add_recover_opts(struct dc_opt *o, struct backups_settings
                            .kind = DC_OPT_FLAG,
                            .value = &s->salvage,
                            .help = "Read all volumes first, recover those that are intact, and "
-                                   "name the others, whose claims stay Pending."};
-    *o++ = (struct dc_opt){
-        .name = "keep-existing",
-        .kind = DC_OPT_FLAG,
-        .value = &s->keep_existing,
-        .help = "Leave objects that exist with other contents as they are, and go on. Claims "
-                "and Imports that exist are refused all the same."};
+                                   "list the others, whose PVCs stay Pending."};
+    *o++ =
+        (struct dc_opt){.name = "keep-existing",
+                        .kind = DC_OPT_FLAG,
+                        .value = &s->keep_existing,
+                        .help = "Leave objects that exist with other contents unchanged, and "
+                                "continue. An existing PVC or Import is still an error."};
     *o++ = (struct dc_opt){
         .name = "print",
         .kind = DC_OPT_FLAG,
@@ -249,7 +251,7 @@ static struct dc_opt *add_recover_opts(struct dc_opt *o, struct backups_settings
                            .letter = 'w',
                            .kind = DC_OPT_FLAG,
                            .value = &s->cluster.watch,
-                           .help = "Wait until all volumes are filled, or one has failed."};
+                           .help = "Wait until all volumes are populated, or one has failed."};
     *o++ = (struct dc_opt){
         .name = "patience",
         .kind = DC_OPT_U64,

@@ -69,7 +69,7 @@ static int follow_latest(struct prune *p, struct dc_err *err)
         dc_zone_load(latest->record.zone, &p->zone, err) == 0)
         return 0;
     p->store.code = COPY_EXIT_USAGE;
-    return dc_wrap(err, "give --time-zone, as that of %s cannot be used", latest->name);
+    return dc_wrap(err, "set --time-zone, because that of %s cannot be used", latest->name);
 }
 
 static int report_backup(void *arg, const struct dc_backup *b, const struct dc_removed *removed,
@@ -85,8 +85,8 @@ static int report_backup(void *arg, const struct dc_backup *b, const struct dc_r
     dc_clock_rfc3339(removed->locked_until_s * 1000, false, locked + strlen(locked));
     if (removed->is_hidden)
         copy_line(stderr,
-                  "decant backups prune: the versions of %s stay behind delete markers, as "
-                  "this login may not delete versions",
+                  "decant backups prune: the versions of %s stay behind delete markers, "
+                  "because these credentials may not delete versions",
                   b->name);
 
     p->deleted += !reason;
@@ -147,7 +147,7 @@ enum copy_exit backups_prune(const struct backups_settings *s)
 
     if (!dc_retention_has_rule(&p.keeping.rules))
         (void)dc_fail(&err, DC_BAD_INPUT, 0,
-                      "say what stays: --keep-last, --keep-daily, --keep-weekly, "
+                      "specify what to keep: --keep-last, --keep-daily, --keep-weekly, "
                       "--keep-monthly or --keep-yearly");
     if (err.kind != DC_OK || (s->time_zone && dc_zone_load(s->time_zone, &p.zone, &err) != 0)) {
         copy_line(stderr, "decant backups prune: %s", err.msg);

@@ -52,8 +52,8 @@ static int refuse_backup(struct recover *r, struct dc_err *err)
     }
     return backups_fail(
         &r->store, WRONG, err,
-        "the latest backup, %s, lacks %s; name the one to recover after the URL%s%s", b->name,
-        backups_join_names(b->missing, names, sizeof names), hint, good ? good : "");
+        "the latest backup, %s, lacks %s; specify the backup to recover after the URL%s%s",
+        b->name, backups_join_names(b->missing, names, sizeof names), hint, good ? good : "");
 }
 
 /* The comments at the head of the manifests say what the backup lacks. */
@@ -148,7 +148,7 @@ static int drop_damaged(struct recover *r, struct dc_err *err)
         if (err->kind != DC_CORRUPT)
             return -1;
         copy_line(stderr,
-                  "decant backups recover: not recovered: %s. Its claim waits for an Import %s",
+                  "decant backups recover: not recovered: %s. Its PVC waits for an Import %s",
                   err->msg, dc_name(import));
         dc_err_clear(err);
         for (size_t k = json_array_size(documents); k-- > 0;)
@@ -215,8 +215,8 @@ static bool add_logins(struct recover *r, const struct login_names *to)
         return false;
     if (keys && token)
         copy_line(stderr,
-                  "decant backups recover: your login is temporary; replace Secret %s before "
-                  "it expires",
+                  "decant backups recover: your credentials are temporary; replace Secret %s "
+                  "before they expire",
                   to->secret);
     return (!to->secret || add_login(r, "Secret", to->secret, dc_steal(keys))) &&
            (!to->ca_config_map ||

@@ -33,7 +33,7 @@ static bool keep_source(const struct backups_recovery *r, json_t *claim, json_t 
 
     if (source && !dc_json_text_is(source, "apiGroup", DC_KUBE_GROUP))
         copy_line(stderr,
-                  "decant backups recover: claim %s cannot keep its source, %s %s; remove that "
+                  "decant backups recover: PVC %s cannot keep its source, %s %s; remove that "
                   "from its manifest",
                   dc_name(claim), dc_json_text_or_empty(source, "kind"),
                   dc_json_text_or_empty(source, "name"));

@@ -87,7 +87,7 @@ static int take_directory(struct backups_store *store, const struct copy_setting
     if (strcmp(store->command, "recover") != 0 || store->settings->bucket_url)
         return 0;
     return dc_fail(err, DC_BAD_INPUT, 0,
-                   "the nodes cannot read a directory of this machine; add --bucket-url with "
+                   "the nodes cannot read a directory of this computer; add --bucket-url with "
                    "the address of a web server that serves it, or of a bucket with a copy");
 }
 
@@ -103,8 +103,7 @@ static int take_url(struct backups_store *store, struct dc_err *err)
     if (strstr(word, "/" DC_BACKUP_MANIFESTS "/") ||
         strstr(word, "/" DC_BACKUP_MANIFESTS_AGE "/"))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "URL is that of a backup's manifests; expected their folder, so leave "
-                       "out the last name");
+                       "URL points to a backup's manifests; remove the file name from it");
     as_source.source = word;
     if (dc_directory_is_named(word))
         return take_directory(store, &as_source, err);
@@ -193,7 +192,7 @@ static int list_parent(struct backups_store *store, struct dc_err *err)
     if (!end)
         return backups_fail(
             store, USAGE, err,
-            "the backup is at the top of its bucket; copy its objects into a folder");
+            "the backup is at the top of its bucket; copy its objects under a prefix");
     *end = '\0';
     (void)snprintf(store->single, sizeof store->single, "%s",
                    strrchr(key, '/') ? strrchr(key, '/') + 1 : key);
@@ -318,7 +317,7 @@ int backups_check_one_schedule(struct backups_store *store, struct dc_err *err)
         if (len != dc_backup_schedule_len(first) || strncmp(first, b->name, len) != 0)
             return backups_fail(store, USAGE, err,
                                 "this URL has backups of different schedules, such as %s and "
-                                "%s; name one after the URL",
+                                "%s; specify one after the URL",
                                 first, b->name);
     }
     return 0;
@@ -362,7 +361,7 @@ int backups_choose(struct backups_store *store, struct dc_backup **ret, struct d
     if (store->login.key && !b->encrypted)
         return dc_fail(err, DC_CORRUPT, 0,
                        "%s is not encrypted, so anybody who may write to the bucket can have "
-                       "put it there; if you trust it, leave out --key",
+                       "put it there; if you trust it, use the bucket's URL without --key",
                        b->name);
     *ret = b;
     return dc_catalogue_read(&store->catalogue, b, err) == 0 ? dc_backup_check_access(b, err)

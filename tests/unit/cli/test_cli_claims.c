@@ -173,9 +173,10 @@ static void a_table(void **state)
         "c-waits  Resolving  -                               -              -         -\n"
         "    ImportNotFound: there is no Import nope in namespace n\n"
         "d-new    Waiting    -                               -              -         -\n"
-        "    NotSeen: no controller has reported on it yet; `decant doctor` says why\n"
+        "    NotSeen: no controller has reported on it yet. To see why, run: kubectl decant "
+        "doctor\n"
         "a-done   Succeeded  [====================]   100%   -              -         node-2\n"
-        "4 claims: 1 Filling, 1 Resolving, 1 Waiting, 1 Succeeded\n";
+        "4 PVCs: 1 Filling, 1 Resolving, 1 Waiting, 1 Succeeded\n";
     dc_autojson json_t *c = from(claims), *p = from(populations);
     DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
     dc_autobuf struct dc_buf page = DC_BUF(1 << 16);
@@ -204,7 +205,7 @@ static void a_small_terminal(void **state)
     says(page.data, "NAMESPACE  CLAIM");
     says(page.data, "... and 2 more\n");
     says(page.data, "\n    ImportNotFound: there is no Import \n    nope in namespace n\n");
-    says(page.data, "4 claims: ");
+    says(page.data, "4 PVCs: ");
 }
 
 static void lines(void **state)

@@ -127,7 +127,7 @@ static void progress_of_a_backup(void **state)
          "cannot store s"},
         {"", READY, "'givenUp':{'uid':'u','number':2}", CLI_FAILED, "has left out s"},
         {"", READY ",'excludedVolumes':[{'name':'a'}]",
-         "'snapshots':[{'name':'s','missingVolumes':['a']}]", CLI_FAILED, "lacks claim a"},
+         "'snapshots':[{'name':'s','missingVolumes':['a']}]", CLI_FAILED, "lacks PVC a"},
         {"", NULL, "'snapshots':[{'name':'s'}]", CLI_DONE, "backup s is stored"},
     };
 
