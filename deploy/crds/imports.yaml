@@ -607,8 +607,8 @@ spec:
                         - rule: >-
                             self.matches(r'^docker://[^/\s]+|^oci-archive:[^\s]')
                           messageExpression: >-
-                            'url "' + self + '" cannot be used; expected docker://HOST/NAME:TAG, docker://HOST/NAME@DIGEST or oci-archive:PATH'
-                          message: url cannot be used; expected docker://HOST/NAME:TAG, docker://HOST/NAME@DIGEST or oci-archive:PATH
+                            'url "' + self + '" cannot be used; expected docker://HOST/NAME:TAG or docker://HOST/NAME@DIGEST'
+                          message: url cannot be used; expected docker://HOST/NAME:TAG or docker://HOST/NAME@DIGEST
                     pullMethod:
                       type: string
                       enum: [pod, node]
