@@ -226,9 +226,10 @@ static void say_refusal(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
     if (!o->memory->refusal[0])
         return;
-    say(p, NULL, "; %s", o->memory->refusal);
-    if (o->memory->verdict != DC_WR_UNTRIED)
-        say(p, NULL, ". The restore waits until that is solved");
+    /* The refusal comes last, because it may end with a command. */
+    say(p, NULL, "%s %s",
+        o->memory->verdict != DC_WR_UNTRIED ? ". The restore waits until this is solved:" : ";",
+        o->memory->refusal);
 }
 
 /* --- What cannot become better by waiting, as long as all can stay as it was --- */
