@@ -178,11 +178,10 @@ int dc_csi_node_open(const char *kubelet_dir, const char *driver, struct dc_csi_
 
     if (check_name(node, &why) != 0 || check_ready(node, &why) != 0 ||
         ask_capabilities(node, &why) != 0)
-        return dc_fail(
-            err, DC_UNAVAILABLE, 0,
-            "CSI driver %s does not answer on %s: %.200s. Look at its node plugin's pod "
-            "on this node, and that kubelet's directory is %s",
-            driver, node->socket, why.msg, kubelet_dir);
+        return dc_fail(err, DC_UNAVAILABLE, 0,
+                       "CSI driver %s does not answer on %s: %.200s. Check that its node "
+                       "plugin runs on this node, and that kubelet's directory is %s",
+                       driver, node->socket, why.msg, kubelet_dir);
     *ret = dc_steal(node);
     return 0;
 }
@@ -216,8 +215,9 @@ int dc_csi_node_info(struct dc_csi_node *node, struct dc_csi_info *ret, struct d
         (void)snprintf(info.node_id, sizeof info.node_id, "%s", r->node_id);
         info.volumes_max = r->max_volumes_per_node > 0 ? r->max_volumes_per_node : 0;
     } else if (status != STATUS_UNIMPLEMENTED) {
-        return dc_fail(err, DC_UNAVAILABLE, 0, "CSI driver %s does not know its node: %.300s",
-                       node->driver, why.msg);
+        return dc_fail(err, DC_UNAVAILABLE, 0,
+                       "CSI driver %s cannot report its node ID: %.300s", node->driver,
+                       why.msg);
     }
     *ret = info;
     return 0;
