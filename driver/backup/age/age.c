@@ -17,8 +17,8 @@ bool dc_age_is_encrypted(const void *head, size_t len)
 int dc_age_fail_without_key(struct dc_err *err)
 {
     return dc_fail(err, DC_DENIED, 0,
-                   "the backup is encrypted, and no key is given; give it with --key, or in an "
-                   "Import with spec.decryption.secretRef");
+                   "the backup is encrypted, and no key is given; pass --key, or set "
+                   "spec.decryption.secretRef in the Import");
 }
 
 uint64_t dc_age_file_size(uint32_t start, uint64_t plain)
@@ -169,7 +169,7 @@ static int open_chunk(struct dc_age_reader *r, struct dc_err *err)
     if (!is_authentic)
         return dc_fail(err, DC_CORRUPT, 0,
                        "the encrypted chunk at byte %" PRIu64
-                       " is not authentic; the file is damaged, cut or replaced",
+                       " is not authentic; the file is damaged, truncated or replaced",
                        locate_chunk(r));
     r->plain_at = (size_t)(DC_MAX(r->wanted.at, first) - first);
     r->plain_end = (size_t)DC_MIN(r->wanted.end - first, len);

@@ -308,8 +308,8 @@ int dc_age_header_open(const struct dc_age_keys *keys, enum dc_age_kind kind, co
     ret->start = 0;
     if (memcmp(data, DC_AGE_MAGIC, DC_MIN(len, magic)) != 0)
         return dc_fail(err, DC_CORRUPT, 0,
-                       "a key is given, but the file is not encrypted with age; it was "
-                       "replaced, or the key is to be left out");
+                       "a key is given, but the file is not encrypted with age; either it was "
+                       "replaced, or the key is not needed");
     const size_t stanzas_end = mark ? (size_t)(mark - text) + 1 : len;
     const size_t digits = stanzas_end + strlen("--- "), nonce = digits + KEY_DIGITS + 1;
     if (len < nonce + NONCE)

@@ -35,7 +35,8 @@ const char *dc_backup_damage(const struct dc_backup *b)
 const char *dc_backup_flaw(const struct dc_catalogue *c, const struct dc_backup *b)
 {
     if (c->top.key && !b->encrypted)
-        return "it is not encrypted, so anybody who may write to the bucket can have made it";
+        return "it is not encrypted, so anybody who can write to the bucket could have created "
+               "it";
     return b->problem[0] ? b->problem : b->verdict.damage;
 }
 
@@ -139,7 +140,7 @@ static int note_object(void *arg, const struct dc_object *o, struct dc_err *err)
         return 0;
     if (++l->count > OBJECTS_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "%s: the folders there have more than %u objects",
+                       "%s: the backups at this URL contain more than %u objects",
                        dc_folder_show(&l->catalogue->top, ""), OBJECTS_MAX);
     if ((json_object_get(folders, folder) || dc_json_put(folders, folder, json_object())) &&
         dc_json_put(json_object_get(folders, folder), name,

@@ -41,8 +41,8 @@ static int refuse_backup(struct dc_catalogue *c, struct dc_backup *b, struct dc_
                        "backup %s cannot be used, nor can an earlier one: %s", b->name, flaw);
     dc_clock_rfc3339(good->time_s * 1000, false, time);
     return dc_fail(err, DC_PRECONDITION, 0,
-                   "backup %s cannot be used: %.200s. The last complete one is %s; to take it, "
-                   "set spec.backup.asOf to %s",
+                   "backup %s cannot be used: %.200s. The last complete one is %s; to restore "
+                   "it, set spec.backup.asOf to %s",
                    b->name, flaw, good->name, time);
 }
 
@@ -56,8 +56,8 @@ static int refuse_hidden(void *schedule, const struct dc_object *v, struct dc_er
     if (!dc_backup_is_of_schedule(name, *(const char **)schedule))
         return 0;
     return dc_fail(err, DC_PRECONDITION, 0,
-                   "somebody has deleted the backups, such as %s; bring them back with decant "
-                   "backups recover --oldest-versions, or use another url",
+                   "somebody has deleted the backups, such as %s; recover them with decant "
+                   "backups recover --oldest-versions",
                    name);
 }
 
@@ -71,7 +71,7 @@ static int prove_unused(const struct dc_catalogue *c, const char *schedule, stru
                        "the path of the url contains \"//\". Remove one slash");
     if (c->is_in_backup)
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "the url is the folder of one backup; expected that of its schedule");
+                       "the url points to a single backup; use the url of its schedule");
     json_object_foreach (c->deeper, folder, name)
         if (dc_backup_is_of_schedule(json_string_value(name), schedule))
             return dc_fail(err, DC_PRECONDITION, 0,
@@ -107,7 +107,7 @@ static int prove_none(struct dc_catalogue *c, const struct dc_backup_wish *w,
             return dc_fail(err, DC_PRECONDITION, 0,
                            "volume %s has no backup that can be used: %s is %s", w->volume,
                            b->name,
-                           b->state == DC_BACKUP_COMPLETE ? "later than was asked for"
+                           b->state == DC_BACKUP_COMPLETE ? "later than the requested time"
                                                           : dc_backup_state_name(b));
         has_finished |= b->has_manifests;
         unfinished = b;

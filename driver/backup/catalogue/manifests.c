@@ -48,7 +48,7 @@ static int check_text(const struct opening *o, struct dc_buf *stored, char **ret
     if (dc_manifests_check_head(*ret, &documents, err) != 0)
         return -1;
     if (!strstr(documents, "\nkind: Import\n"))
-        return dc_fail(err, DC_CORRUPT, 0, "its manifests name no volume");
+        return dc_fail(err, DC_CORRUPT, 0, "its manifests list no volume");
     return 0;
 }
 

@@ -298,8 +298,8 @@ static int check_seal(const struct dc_chain_parser *p, struct dc_err *err)
     if (strcmp(seal, p->seal) == 0)
         return 0;
     return dc_fail(err, DC_CORRUPT, 0,
-                   "the chain's index is damaged: its lines have another checksum than its "
-                   "last one says; " GET_ANOTHER);
+                   "the chain's index is damaged: its lines do not match the checksum in its "
+                   "last line; " GET_ANOTHER);
 }
 
 static int refuse_order(const struct dc_chain_index *x, size_t block, struct dc_err *err)

@@ -19,7 +19,7 @@ int dc_manifests_check_head(const char *text, const char **ret, struct dc_err *e
         if ((size_t)(end - text) != strlen(DC_MANIFESTS_CHECKSUM) + strlen(hex) ||
             !dc_starts_with(text + strlen(DC_MANIFESTS_CHECKSUM), hex))
             return dc_fail(err, DC_CORRUPT, 0,
-                           "its manifests have another checksum than they were stored with");
+                           "its manifests do not match their stored checksum");
     }
     if (!dc_starts_with(text, DC_MANIFESTS_SEPARATOR))
         return dc_fail(err, DC_CORRUPT, 0, "its manifests do not begin with a document");

@@ -121,9 +121,10 @@ static char *locate_object(const char *url, const char *reference, const char *v
         reference += strlen(UP);
     }
     if (scheme && folder <= (size_t)(scheme - url) + strlen("://")) {
-        (void)dc_fail(err, DC_BAD_INPUT, 0,
-                      "the chain needs %.200s beside its own folder, and is in no folder",
-                      reference);
+        (void)dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "the chain needs %.200s from a sibling directory, but has no parent directory",
+            reference);
         return NULL;
     }
     (void)dc_buf_addf(&text, "%.*s%s", (int)folder, url, reference);
