@@ -190,5 +190,5 @@ int dc_export_disk_check(const struct dc_export_disk *d, struct dc_err *err)
     if ((uint64_t)st.st_size == d->size && st.st_mtim.tv_sec == d->changed.tv_sec &&
         st.st_mtim.tv_nsec == d->changed.tv_nsec)
         return 0;
-    return dc_fail(err, DC_CHANGED, 0, "somebody wrote the disk while it was exported");
+    return dc_fail(err, DC_CHANGED, 0, "the disk was modified while it was exported");
 }

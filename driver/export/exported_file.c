@@ -212,7 +212,7 @@ static int read_packed(const struct dc_exported_disk *e, enum dc_export_format f
         if (dc_exported_read_piece(e, format, next++, piece, &has, err) != 0)
             return -1;
         if (has <= skip)
-            return dc_fail(err, DC_CHANGED, 0, "somebody wrote the disk while it was exported");
+            return dc_fail(err, DC_CHANGED, 0, "the disk was modified while it was exported");
         n = DC_MIN(len, has - skip);
         memcpy(to, piece + skip, n);
         to += n;

@@ -403,8 +403,8 @@ static int feed_lane(struct push *p, struct lane *l, bool *ret_ended, struct dc_
         p->to.is_hopeless |= part->number > DC_PARTS_MAX;
         if (part->number > DC_PARTS_MAX)
             return dc_fail(err, DC_UNSUPPORTED, 0,
-                           "%s: the file has more than 48.8 TiB, the limit of an object; use "
-                           "a format that compresses",
+                           "%s: the file is larger than 48.8 TiB, the limit for an object; use "
+                           "a compressed format",
                            dc_folder_show(&p->folder, p->to.name));
         if (!dc_unfinished_has_part(&p->to, part)) {
             start_part(p, l, part);
@@ -425,10 +425,10 @@ static int leave_sha256(struct push *p, struct dc_err *err)
         dc_store_end(&p->lanes[i].call);
     dc_unfinished_abort(&p->to);
     if (p->result.progress.sent > 0)
-        return dc_fail(err, DC_REMOTE, 0,
-                       "%s: the store refuses SHA-256 checksums, which it took before. Push "
-                       "it again",
-                       dc_folder_show(&p->folder, p->to.name));
+        return dc_fail(
+            err, DC_REMOTE, 0,
+            "%s: the store refuses SHA-256 checksums, which it accepted before. Push it again",
+            dc_folder_show(&p->folder, p->to.name));
     if (dc_unfinished_begin(&p->to, err) != 0)
         return -1;
     for (unsigned i = 0; i < p->n_lanes; i++)
@@ -586,8 +586,8 @@ static int refuse_backup(const struct dc_store_folder *f, const char *name, stru
     if (!is_complete)
         return 0;
     return dc_fail(err, DC_EXISTS, 0,
-                   "%s: its folder has a complete backup of this volume, which is never "
-                   "written again; use another url",
+                   "%s: this location already contains a complete backup of this volume, which "
+                   "is never overwritten; use another url",
                    dc_folder_show(f, name));
 }
 
@@ -712,7 +712,7 @@ static int begin_encryption(struct push *p, struct dc_err *err)
 
     if (!p->file.piece)
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "what is encrypted is compressed with zstd or gzip");
+                       "encrypted backups must be compressed with zstd or gzip");
     if (dc_age_keys_parse(p->spec->to.key, &keys, err) != 0 ||
         dc_disk_file_set_key(&p->file, &keys.of[0], err) != 0)
         return -1;

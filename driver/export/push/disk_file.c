@@ -35,7 +35,7 @@ int dc_disk_file_open(const char *path, enum dc_export_format format,
                       has_tree ? "a directory of files" : "a disk",
                       has_tree ? "tar, tar.gz or tar.zst" : "raw, qcow2, gzip or zstd");
     else if (has_tree && format == DC_EXPORT_QCOW2)
-        (void)dc_fail(err, DC_PRECONDITION, 0, "%s is a directory of files, and no disk", path);
+        (void)dc_fail(err, DC_PRECONDITION, 0, "%s is a directory of files, not a disk", path);
     else if (f.disk.disk.size == 0)
         (void)dc_fail(err, DC_CORRUPT, 0, "%s is empty", path);
     else if (dc_exported_pieces(&f.disk, format) > 0 && !(f.piece = malloc(DC_PACKING_MAX)))
@@ -198,7 +198,7 @@ int dc_disk_file_sum_piece(struct dc_disk_file *f, uint64_t piece, struct dc_dig
 
 int dc_rereading_fail_changed(struct dc_err *err)
 {
-    return dc_fail(err, DC_CHANGED, 0, "somebody wrote the disk while it was exported");
+    return dc_fail(err, DC_CHANGED, 0, "the disk was modified while it was exported");
 }
 
 int dc_rereading_begin(struct dc_rereading *r, const struct dc_part *part, struct dc_err *err)

@@ -344,7 +344,7 @@ static int read_index(const struct dc_store_folder *f, struct dc_chain_index *re
         dc_chain_parse_end(&r.parser, err) != 0)
         return -1;
     if (r.parser.reader && dc_age_reader_identity(r.parser.reader) > 0)
-        return dc_fail(err, DC_CHANGED, 0, "the key was rotated since");
+        return dc_fail(err, DC_CHANGED, 0, "the key was rotated since then");
     if (ret->n_objects == DC_CHAIN_OBJECTS_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the chain has %u objects, which is the limit",
                        DC_CHAIN_OBJECTS_MAX);
@@ -374,7 +374,7 @@ static int refuse_own(const struct dc_store_folder *f, const char *reference,
     if (!dc_ends_with(f->store->path, there.path + strlen("..")) &&
         strcmp(f->store->path, there.path + strlen("../")) != 0)
         return 0;
-    return dc_fail(err, DC_CHANGED, 0, "%.200s is in the folder that is being written",
+    return dc_fail(err, DC_CHANGED, 0, "%.200s is in the directory that is being written",
                    reference);
 }
 
@@ -437,8 +437,8 @@ int dc_earlier_index_read(const struct dc_store_folder *f, const char *since,
 {
     if (!dc_chain_is_name(since))
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "changes since \"%.100s\": expected the name of a folder beside that of "
-                       "the chain, with letters, digits, '.', '-' and '_'",
+                       "changes since \"%.100s\": expected the name of a directory next to "
+                       "that of the chain, with letters, digits, '.', '-' and '_'",
                        since);
     if (is_in_unlisted_directory(f->store)) {
         (void)dc_fail(why_not, DC_PRECONDITION, 0,

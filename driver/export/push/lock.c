@@ -24,8 +24,8 @@ static int check_date(const struct dc_store_folder *f, const char *name, struct 
         return 0;
     dc_clock_rfc3339(f->lock.until_s * 1000, false, until);
     return dc_fail(err, DC_PRECONDITION, 0,
-                   "%s: the lock was to end at %s, which has passed; store it again with a "
-                   "longer duration",
+                   "%s: the lock would have ended at %s, which has passed; store it again with "
+                   "a longer duration",
                    dc_folder_show(f, name), until);
 }
 
@@ -86,8 +86,8 @@ int dc_lock_version(const struct dc_store_folder *f, const char *name, const cha
         return 0;
     if (!version[0])
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "%s: the store names no version of it, so it cannot be locked; expected "
-                       "a bucket with versions and Object Lock",
+                       "%s: the store reports no version ID, so it cannot be locked; expected "
+                       "a bucket with versioning and Object Lock",
                        dc_store_show(&set));
     if (check_date(f, name, err) != 0 || dc_lock_read(f, name, version, &is, err) != 0)
         return -1;
@@ -147,7 +147,8 @@ int dc_lock_chain(const struct dc_store_folder *f, const struct dc_chain_index *
         const struct dc_store_folder there = dc_folder_locate(f, o->reference, &name);
 
         if (!o->version)
-            return dc_fail(err, DC_EXISTS, 0, "%s was stored before the bucket had versions",
+            return dc_fail(err, DC_EXISTS, 0,
+                           "%s was stored before versioning was enabled for the bucket",
                            dc_folder_show(&there, name));
         if (dc_lock_version(&there, name, o->version, err) != 0 || lock_mark(&there, err) != 0)
             return -1;

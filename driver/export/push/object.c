@@ -37,9 +37,10 @@ static int compare_text(const struct dc_store_folder *f, const struct dc_buf *st
     if (err->kind == DC_OK && is->len == len && memcmp(is->data, data, len) == 0)
         return 0;
     dc_err_clear(err);
-    return dc_fail(err, DC_EXISTS, 0,
-                   "%s is there with another content, and is not replaced; use another url",
-                   dc_folder_show(f, f->store->name));
+    return dc_fail(
+        err, DC_EXISTS, 0,
+        "%s already exists with different content, and is not replaced; use another url",
+        dc_folder_show(f, f->store->name));
 }
 
 int dc_push_text(const struct dc_push_object *o, const void *data, size_t len,
@@ -86,8 +87,8 @@ static int fail_for_earlier(const struct dc_store_folder *f, struct dc_err *err)
 {
     dc_err_clear(err);
     return dc_fail(err, DC_EXISTS, 0,
-                   "%s has an earlier version with another content, which a recovery would "
-                   "take for it; use another url",
+                   "%s has an earlier version with different content, which a recovery would "
+                   "use instead; use another url",
                    dc_folder_show(f, f->store->name));
 }
 
@@ -197,7 +198,7 @@ int dc_push_remove_folder(const struct dc_push_object *o, unsigned *ret, struct 
     struct emptying e = {.folder = dc_folder_of(o->store)};
 
     if (!o->store->path[o->store->top])
-        return dc_fail(err, DC_BAD_INPUT, 0, "%s is in no folder",
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s has no parent directory",
                        dc_folder_show(&e.folder, o->store->name));
     if (dc_folder_remove(&e.folder, o->store->name, err) != 0 ||
         dc_folder_list(&e.folder, "", remove_listed, &e, err) != 0)

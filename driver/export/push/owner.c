@@ -155,10 +155,11 @@ static int check_conditions(struct reserving *r, struct dc_err *err)
         return -1;
     if (created == DC_PUT_EXISTS)
         return 0;
-    return dc_fail(err, DC_DENIED, 0,
-                   "%s: the store has no conditional writes, and these credentials may not "
-                   "list the folder, so another writer would not be seen; allow s3:ListBucket",
-                   dc_folder_show(r->folder, r->mark));
+    return dc_fail(
+        err, DC_DENIED, 0,
+        "%s: the store has no conditional writes, and these credentials may not list the "
+        "prefix, so another writer would not be detected; allow s3:ListBucket",
+        dc_folder_show(r->folder, r->mark));
 }
 
 static int compete(struct reserving *r, struct dc_err *err)
@@ -369,7 +370,7 @@ static int adopt_folder(struct removing *r, const struct dc_removal *w, const ch
 {
     if (!r->found.has_manifests) {
         if (r->found.has_index)
-            *ret_kept = "it has neither an owner's mark nor " DC_BACKUP_MANIFESTS;
+            *ret_kept = "it has neither an ownership marker nor " DC_BACKUP_MANIFESTS;
         return 0;
     }
     dc_mark_begin(&r->made, w->owner, r->owner_name);
@@ -385,15 +386,16 @@ static int adopt_folder(struct removing *r, const struct dc_removal *w, const ch
         return -1;
     if (w->unmarked_bytes == 0 || w->unmarked_bytes == r->found.bytes)
         return write_text(r->folder, r->mark, &r->made, err);
-    *ret_kept = "its objects have another size than those that were stored";
+    *ret_kept = "its objects differ in size from those that were stored";
     return 0;
 }
 
 static int fail_to_remove(const struct removing *r, struct dc_err *err)
 {
-    return dc_fail(err, DC_REMOTE, 0,
-                   "%s: the store still lists objects of this folder after they were deleted",
-                   dc_folder_show(r->folder, r->mark));
+    return dc_fail(
+        err, DC_REMOTE, 0,
+        "%s: the store still lists objects under this prefix after they were deleted",
+        dc_folder_show(r->folder, r->mark));
 }
 
 /* Texts are stored with one request. */
@@ -647,8 +649,8 @@ static int lock_folder(struct removing *r, const char *owner, struct dc_err *err
         return -1;
     if (!r->version[0])
         return dc_fail(err, DC_NOT_FOUND, 0,
-                       "%s: the bucket has no version of it with this owner; see with decant "
-                       "backups list whether the backup is still there",
+                       "%s: the bucket has no version of it with this owner; check with decant "
+                       "backups list whether the backup still exists",
                        dc_folder_show(r->folder, r->mark));
     return dc_own_versions_lock(&own, err);
 }

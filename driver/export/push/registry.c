@@ -544,9 +544,8 @@ static int read_layer_again(struct dc_call_stream *s, uint64_t at, void *to, siz
         return -1;
     p->result.progress.sent = at + *ret;
     p->result.progress.disk = disk_layer_done(&p->layer);
-    return *ret > 0
-               ? 0
-               : dc_fail(err, DC_CHANGED, 0, "somebody wrote the disk while it was pushed");
+    return *ret > 0 ? 0
+                    : dc_fail(err, DC_CHANGED, 0, "the disk was modified while it was pushed");
 }
 
 static int send_layer(struct push *p, struct dc_err *err)

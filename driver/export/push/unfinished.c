@@ -147,8 +147,8 @@ static int check_visible(const struct dc_unfinished *u, const struct dc_object *
         return 0;
     dc_err_clear(err);
     return dc_fail(err, DC_CHANGED, 0,
-                   "%s: the store has taken the upload, but shows %s: the object was written "
-                   "or deleted after the upload had begun; push it again",
+                   "%s: the store has accepted the upload, but shows %s: the object was "
+                   "written or deleted after the upload had begun; push it again",
                    dc_folder_show(u->folder, u->name),
                    is_shown ? "another content" : "nothing");
 }

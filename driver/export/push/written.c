@@ -60,10 +60,10 @@ static int read_back(const struct dc_store_folder *f, const struct dc_written *w
     }
     if (err->kind == DC_OK && dc_digest_finish(r.digest, digest, err) == 0 &&
         strcmp(digest, w->digest) != 0)
-        (void)dc_fail(
-            err, DC_CHANGED, 0,
-            "%s: what the store sends back has the checksum %s; expected %s. Store it again",
-            dc_folder_show(f, w->name), digest, w->digest);
+        (void)dc_fail(err, DC_CHANGED, 0,
+                      "%s: the data read back from the store has the checksum %s; expected %s. "
+                      "Store it again",
+                      dc_folder_show(f, w->name), digest, w->digest);
     dc_digest_free(r.digest);
     return err->kind == DC_OK ? 0 : -1;
 }
