@@ -212,7 +212,8 @@ static int take_answer(struct dc_gw_piece *p, Decant__V1alpha1__UploadState **re
     }
     state_free(answer);
     *err = p->err;
-    return err->kind != DC_OK ? -1 : dc_fail(err, DC_UNAVAILABLE, 0, "no answer of the agent");
+    return err->kind != DC_OK ? -1
+                              : dc_fail(err, DC_UNAVAILABLE, 0, "the agent did not respond");
 }
 
 /* One call without bytes, while the ring is empty or over. *ret is the caller's. */
@@ -458,11 +459,10 @@ static int recover_agent(struct dc_gw_sender *s, uint64_t sent_from, struct dc_e
     if (find_agent(s, PATIENT_NS, err) != 0)
         return -1;
     if (dc_gw_lacks_volume(s->state, dc_clock_ns(), &s->lacks_ns))
-        return dc_fail(
-            err, DC_UNAVAILABLE, 0,
-            "claim %s has no volume for the upload yet, and kubectl describe pvc says "
-            "why; send again when it has one",
-            s->state->claim);
+        return dc_fail(err, DC_UNAVAILABLE, 0,
+                       "PVC %s has no volume for the upload yet; check its events, and send "
+                       "again when it has one",
+                       s->state->claim);
     return check_offset(s, sent_from, err);
 }
 
@@ -578,7 +578,8 @@ int dc_gw_sender_begin(struct dc_gw_sender *s, bool over, uint64_t at, uint64_t 
     s->at = at;
     if (s->done)
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "somebody else has filled claim %s meanwhile; a claim takes one upload",
+                       "another upload has populated PVC %s in the meantime; a PVC accepts "
+                       "only one upload",
                        s->state->claim);
     if (s->wanted != at)
         return dc_fail(err, DC_PRECONDITION, 0,

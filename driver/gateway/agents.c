@@ -261,8 +261,9 @@ static int resolve_one_agent(struct dc_gw_agents *all, const struct dc_gw_locati
     DC_AUTO(dc_gw_addresses_done) struct dc_gw_addresses worker = {0};
 
     if (!location->agent[0] && !all->workers)
-        return dc_fail(err, DC_UNAVAILABLE, 0,
-                       "a pod takes this upload: decant-gateway needs --workers to find it");
+        return dc_fail(
+            err, DC_UNAVAILABLE, 0,
+            "a worker pod receives this upload: decant-gateway needs --workers to find it");
     if (!location->agent[0] &&
         dc_gw_resolve("--workers", host, all->workers, &worker, err) != 0)
         return -1;
@@ -402,14 +403,14 @@ static int take_answer(struct question *q, const char *upload, struct dc_gw_agen
         *ret_state = q->state;
         q->state = NULL;
     } else if (q->unheard + q->pending > 0) {
-        rc = dc_fail(err, DC_UNAVAILABLE, 0,
-                     "%u agents do not answer, and one of them may have the fill that waits "
-                     "for Upload %s; try again",
-                     q->unheard + q->pending, upload);
+        rc = dc_fail(
+            err, DC_UNAVAILABLE, 0,
+            "%u agents do not answer, and one of them may be waiting for Upload %s; try again",
+            q->unheard + q->pending, upload);
     } else {
         rc = dc_fail(err, DC_NOT_FOUND, 0,
-                     "no claim waits for Upload %s: it is filled already, or not ready yet; "
-                     "kubectl describe upload says which",
+                     "no PVC is waiting for Upload %s: it is already populated, or not ready "
+                     "yet; check the status of the Upload",
                      upload);
     }
     dc_monitor_unlock(&q->monitor);

@@ -50,7 +50,7 @@ static bool check_conditions(struct dc_gw_request *r, const struct download *d)
 
     if (match && !dc_gw_etag_listed(match, d->reader.etag)) {
         dc_gw_reply(r, 412, "Changed", NULL,
-                    "somebody has written the volume since the download began; start it again");
+                    "the volume was modified since the download began; start it again");
         return true;
     }
     if (!none || !dc_gw_etag_listed(none, d->reader.etag))

@@ -195,10 +195,10 @@ bool dc_gw_export_token(struct dc_gw_request *r, char ret[DC_GW_EXPORT_TOKEN_MAX
 {
     if (find_token(r, ret))
         return true;
-    dc_gw_reply(r, 401, "AccessDenied", "WWW-Authenticate: Bearer realm=\"decant\"\r\n",
-                "no token: send the header \"" DC_GW_EXPORT_TOKEN
-                ": TOKEN\" with the key token of the Secret that status.tokenSecretRef of the "
-                "VolumeExport names");
+    dc_gw_reply(
+        r, 401, "AccessDenied", "WWW-Authenticate: Bearer realm=\"decant\"\r\n",
+        "no token: send the header \"" DC_GW_EXPORT_TOKEN
+        ": TOKEN\" with the token from the Secret in the VolumeExport's status.tokenSecretRef");
     return false;
 }
 

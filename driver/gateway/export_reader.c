@@ -37,7 +37,7 @@ int dc_gw_export_fail_unready(const json_t *object, const char *export, int *ret
 
     *ret_status = over ? GONE : UNAVAILABLE;
     return dc_fail(err, over ? DC_NOT_FOUND : DC_UNAVAILABLE, 0,
-                   "VolumeExport %s is %s (%s); kubectl describe volumeexport says more",
+                   "VolumeExport %s is %s (%s); see kubectl describe volumeexport for details",
                    export, over ? "over" : "not ready", dc_json_text_or_empty(ready, "reason"));
 }
 
@@ -140,8 +140,8 @@ static int describe_file(struct dc_gw_export_reader *r, int *ret_status, struct 
                ? 0
                : dc_fail(
                      err, DC_UNAVAILABLE, 0,
-                     "the volume is read for the first time, to find out where its data is; "
-                     "try again soon, or download the raw disk, which is ready earlier");
+                     "the volume is being read for the first time, to find out where its data "
+                     "is; try again soon, or download the raw disk, which is ready earlier");
 }
 
 int dc_gw_export_open(struct dc_gw_export_reader *r, struct dc_gw *gw,
@@ -265,7 +265,7 @@ static int await_piece(struct dc_gw_export_piece *p, struct dc_err *err)
         return dc_fail(err, DC_INTERNAL, 0, "the agent answered with another range");
     return strcmp(p->got->etag, r->etag) == 0
                ? 0
-               : dc_fail(err, DC_CHANGED, 0, "somebody has written the volume meanwhile");
+               : dc_fail(err, DC_CHANGED, 0, "the volume was modified during the download");
 }
 
 /* The agent is gone: until there is one again that has the same file. */
@@ -283,7 +283,8 @@ static int reopen(struct dc_gw_export_reader *r, uint64_t from, struct dc_err *e
         dc_err_clear(err);
         if (locate_server(r, &status, err) == 0 && describe_file(r, &status, err) == 0) {
             if (strcmp(etag, r->etag) != 0)
-                return dc_fail(err, DC_CHANGED, 0, "somebody has written the volume meanwhile");
+                return dc_fail(err, DC_CHANGED, 0,
+                               "the volume was modified during the download");
             begin_at(r, from, end);
             return 0;
         }

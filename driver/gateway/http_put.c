@@ -78,7 +78,7 @@ static int range_take(struct dc_gw_request *r, struct range *ret, struct dc_err 
 static void reply_filled(struct dc_gw_request *r, const struct dc_gw_sender *s)
 {
     dc_gw_reply(r, 200, "Filled", NULL,
-                "claim %s is filled: all bytes are durable%s and it will be Bound in a moment",
+                "PVC %s is populated: all bytes are durable%s and it will be Bound in a moment",
                 s->state->claim, s->state->checksum[0] ? ", the checksum matches," : "");
 }
 
@@ -170,8 +170,8 @@ void dc_gw_plain(struct dc_gw_request *r)
         reply_state(r, &s);
     else if (s.done)
         dc_gw_reply(r, 409, "Filled", NULL,
-                    "claim %s is filled already; a claim takes one upload: create another "
-                    "claim and another Upload",
+                    "PVC %s is already populated; a PVC accepts only one upload: create "
+                    "another PVC and another Upload",
                     s.state->claim);
     else if (strcmp(r->method, "PUT") == 0)
         put_range(r, &s);

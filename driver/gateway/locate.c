@@ -30,9 +30,9 @@ static int fail_moved(struct dc_gw_locator *l, const json_t *upload, struct dc_e
 
     l->moved = true;
     return dc_fail(err, DC_DENIED, 0,
-                   "the fill of Upload %s has moved to node %s, and this token is for node %s: "
-                   "read the new one from key token of Secret %s (status.tokenSecret of the "
-                   "Upload), then send from the byte that HEAD says",
+                   "Upload %s has moved to node %s, and this token is for node %s: read the "
+                   "new one from key token of Secret %s (status.tokenSecret of the Upload), "
+                   "then send from the byte that HEAD reports",
                    l->wanted.upload, dc_json_text_or_empty(upload, "status.node"),
                    l->wanted.location.node, secret);
 }
@@ -96,7 +96,7 @@ int dc_gw_locate(struct dc_gw_locator *l, struct dc_gw_agent **ret,
         return -1;
     int rc = l->where == DC_GW_NOWHERE
                  ? dc_fail(err, DC_NOT_FOUND, 0,
-                           "no claim waits for Upload %s; kubectl describe upload says why",
+                           "no PVC is waiting for Upload %s; check the status of the Upload",
                            w->upload)
                  : dc_gw_agents_find(w->agents, l->where == DC_GW_THERE ? &l->location : NULL,
                                      w->upload, w->fill_id, ret, ret_state, err);

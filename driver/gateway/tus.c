@@ -88,13 +88,13 @@ static void create_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
         return;
     }
     if (s->done) {
-        dc_gw_reply(r, 409, "Filled", NULL, "claim %s is filled already", s->state->claim);
+        dc_gw_reply(r, 409, "Filled", NULL, "PVC %s is already populated", s->state->claim);
         return;
     }
     if (is_too_large(s, total))
         dc_gw_reply(r, 413, "VolumeTooSmall", NULL,
-                    "Upload-Length is %" PRIu64 ", and the volume of claim %s has %" PRIu64
-                    " bytes: create a larger claim",
+                    "Upload-Length is %" PRIu64 ", and the volume of PVC %s has %" PRIu64
+                    " bytes: create a larger PVC",
                     total, s->state->claim, s->locator.location.capacity);
     else if (dc_gw_sender_begin(s, true, 0, total, &err) != 0)
         dc_gw_refuse(r, s, &err);
@@ -209,9 +209,9 @@ static void take_chunk(struct dc_gw_request *r, struct dc_gw_sender *s)
     else if (dc_gw_pass_on(r, s, s->total > 0 ? s->total - s->at : UINT64_MAX, &err) != 0)
         got = CHECKED_FAILED;
     if (got == CHECKED_WRONG) {
-        dc_gw_reply(r, CHECKSUM_MISMATCH, "ChecksumMismatch", NULL,
-                    "the chunk is not what Upload-Checksum says: it was thrown away, send it "
-                    "again");
+        dc_gw_reply(
+            r, CHECKSUM_MISMATCH, "ChecksumMismatch", NULL,
+            "the chunk does not match Upload-Checksum and was discarded; send it again");
         return;
     }
     if (got == CHECKED_OK && (s->total == 0 || s->at < s->total || s->done)) {
@@ -257,13 +257,13 @@ static void patch_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
     }
     if (s->state->total == 0 && !s->done) {
         dc_gw_reply(r, 404, "NotCreated", NULL,
-                    "no upload has been created here, or the agent was started again before it "
-                    "had begun: POST with Upload-Length first");
+                    "no upload has been created here, or the agent was restarted before it "
+                    "began: POST with Upload-Length first");
         return;
     }
     if (s->done || dc_gw_sender_begin(s, false, offset, s->state->total, &err) != 0) {
         if (s->done)
-            dc_fail(&err, DC_PRECONDITION, 0, "the claim is filled already");
+            dc_fail(&err, DC_PRECONDITION, 0, "the PVC is already populated");
         dc_gw_refuse(r, s, &err);
         return;
     }
@@ -312,7 +312,7 @@ static void terminate_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
     struct dc_err err = {0};
 
     if (s->done)
-        dc_gw_reply(r, 409, "Filled", NULL, "claim %s is filled already", s->state->claim);
+        dc_gw_reply(r, 409, "Filled", NULL, "PVC %s is already populated", s->state->claim);
     else if (dc_gw_sender_discard(s, &err) != 0)
         dc_gw_refuse(r, s, &err);
     else

@@ -114,12 +114,12 @@ static void handle_upload(struct dc_gw_request *r, bool async, bool form)
     if (dc_gw_open(r, &s, &err) != 0)
         refuse_upload(r, &s, &err);
     else if (s.done)
-        dc_gw_reply(r, 409, "Filled", NULL, "claim %s is filled already", s.state->claim);
+        dc_gw_reply(r, 409, "Filled", NULL, "PVC %s is already populated", s.state->claim);
     else if (receive_image(r, &s, async, form, &err) != 0)
         refuse_upload(r, &s, &err);
     else
         dc_gw_reply(r, 200, async && !s.done ? "Taken" : "Filled", NULL, "%s",
-                    async && !s.done ? "taken; look at the claim for the rest" : "filled");
+                    async && !s.done ? "accepted; check the PVC for the result" : "filled");
     dc_gw_sender_close(&s);
 }
 
