@@ -83,11 +83,9 @@ int dc_image_allocate(const char *dir, bool (*is_cancelled)(void *arg), void *ar
     if (sys == ECANCELED)
         return dc_fail(err, DC_CANCELLED, 0, "cancelled");
     if (sys == ENOSPC || sys == EDQUOT)
-        return dc_fail(
-            err, DC_NO_SPACE, sys,
-            "the volume has no room for all %lld bytes of %s; use a larger claim, or "
-            "leave out preallocation",
-            (long long)st.st_size, DC_IMAGE_NAME);
+        return dc_fail(err, DC_NO_SPACE, sys,
+                       "the volume has no room for all %lld bytes of %s; use a larger PVC",
+                       (long long)st.st_size, DC_IMAGE_NAME);
     if (sys != 0 || futimens(fd, times) != 0 || fsync(fd) != 0)
         return dc_fail(err, DC_DEVICE, sys ? sys : errno, "take the space of %s", path);
     dc_fd_close(&fd);

@@ -41,7 +41,7 @@ static int blank_source(bool archive, struct dc_source_spec *ret, struct dc_err 
     if (archive)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a blank source has nothing to unpack; use contentType kubevirt for an "
-                       "empty disk, or a claim without a source for an empty file system");
+                       "empty disk, or a PVC without a source for an empty file system");
     *ret = (struct dc_source_spec){.kind = DC_SOURCE_BLANK, .url = "blank"};
     return 0;
 }
@@ -67,7 +67,7 @@ static int registry_source(bool archive, const Decant__V1alpha1__RegistrySource 
 
     if (archive)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "an image of a registry holds a disk; use contentType kubevirt");
+                       "a container image contains a disk; use contentType kubevirt");
     if (dc_reference_parse_source(from->image, &image, err) != 0)
         return dc_wrap(err, "source.registry.image");
     *ret = (struct dc_source_spec){
@@ -95,8 +95,8 @@ static int server_source(const Decant__V1alpha1__HttpSource *from, enum dc_sourc
     /* What is on the node is for nobody who writes an Import. */
     if (location.socket || !dc_source_has(ret, DC_TRAIT_NETWORK))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "source.http.url names a file or socket of the node; expected a host, "
-                       "as in nbd://HOST/EXPORT");
+                       "source.http.url refers to a file or socket on the node; expected a "
+                       "host, as in nbd://HOST/EXPORT");
     return 0;
 }
 
@@ -434,15 +434,14 @@ static int check_content(const Decant__V1alpha1__StartFillRequest *req, struct d
 
     if (dc_request_is_archive(req->content_type) && req->volume &&
         req->volume->mode == DECANT__V1ALPHA1__VOLUME_MODE__BLOCK)
-        return dc_fail(
-            err, DC_BAD_INPUT, 0,
-            "an archive is unpacked into a file system and the volume is a block "
-            "device; use a claim with volumeMode Filesystem, or contentType kubevirt");
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "an archive is unpacked into a file system and the volume is a block "
+                       "device; use a PVC with volumeMode Filesystem");
     if (req->content_type == DECANT__V1ALPHA1__CONTENT_TYPE__FILES && req->volume &&
         req->volume->mode == DECANT__V1ALPHA1__VOLUME_MODE__BLOCK)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "files are copied into a file system and the volume is a block device; "
-                       "use a claim with volumeMode Filesystem");
+                       "use a PVC with volumeMode Filesystem");
     if (blank && req->checksum[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "checksum: a blank source serves no bytes; leave it out");

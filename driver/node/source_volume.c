@@ -231,13 +231,11 @@ int dc_source_volume_check(const struct dc_source_volume *o, struct dc_err *err)
     if (!o->job || o->written == UINT64_MAX || o->written == sectors_written(o->device))
         return 0;
     if (o->job->kind == DC_JOB_EXPORT)
-        return dc_fail(err, DC_CHANGED, 0, "somebody wrote volume %s while it was exported",
+        return dc_fail(err, DC_CHANGED, 0, "volume %s was modified while it was exported",
                        o->job->record.source_volume.volume_id);
-    return dc_fail(
-        err, DC_CHANGED, 0,
-        "somebody wrote volume %s while it was copied: stop what uses it, or clone a "
-        "snapshot of it",
-        o->job->record.source_volume.volume_id);
+    return dc_fail(err, DC_CHANGED, 0,
+                   "volume %s was modified while it was copied; stop the workload that uses it",
+                   o->job->record.source_volume.volume_id);
 }
 
 int dc_source_volume_detach(struct dc_source_volume *o, struct dc_err *err)
@@ -266,9 +264,8 @@ int dc_source_volume_detach(struct dc_source_volume *o, struct dc_err *err)
 static int no_disk(const char *what, const char *name, struct dc_err *err)
 {
     return dc_fail(err, DC_UNSUPPORTED, 0,
-                   "the file system that is to be copied to a device %s%.64s: only one that "
-                   "holds a %s and nothing else has a meaning there; use a claim with "
-                   "volumeMode Filesystem",
+                   "the source file system %s%.64s: it can be copied to a Block volume only if "
+                   "it contains just a %s; use a PVC with volumeMode Filesystem",
                    what, name, DC_IMAGE_NAME);
 }
 

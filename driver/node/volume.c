@@ -50,8 +50,8 @@ int dc_volume_lock(const char *dir, int *ret, struct dc_err *err)
         return dc_fail(err, DC_DEVICE, errno, "open the volume at %s", dir);
     if (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
         return dc_fail(err, DC_BUSY, 0,
-                       "the file system at %s is locked by another fill, or by one on a node "
-                       "that was lost: a file server keeps that lock for some minutes",
+                       "the file system at %s is locked by another transfer, possibly on a "
+                       "node that was lost; a file server keeps such a lock for a few minutes",
                        dir);
     *ret = dc_steal_fd(&fd); /* a file system without locks has one node's fills at most */
     return 0;

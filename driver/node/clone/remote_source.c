@@ -229,8 +229,7 @@ static int check_same(const struct dc_remote_source *r, const response *got, str
 {
     if (got->total == r->total && strcmp(got->validator, r->validator) == 0)
         return 0;
-    return dc_fail(err, DC_CHANGED, 0,
-                   "the volume that is copied is not the one that it was at the start");
+    return dc_fail(err, DC_CHANGED, 0, "the source volume was replaced during the copy");
 }
 
 /* Data behind the zeros, for as long as it is still wanted there. */

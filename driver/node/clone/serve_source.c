@@ -286,11 +286,10 @@ static void give_back_source(struct dc_clone_sources *all, struct dc_clone_sourc
 /* Not for good: the controller serves it again with the next try. */
 static int fail_not_served(const char *fill_id, struct dc_err *err)
 {
-    return dc_fail(
-        err, DC_RESTARTED, 0,
-        "the agent on the source's node serves nothing to fill %s, or not any more: it "
-        "was restarted, or the next try is under way, which resumes it",
-        fill_id);
+    return dc_fail(err, DC_RESTARTED, 0,
+                   "the agent on the source's node is not serving the volume for transfer %s, "
+                   "possibly after a restart; the next attempt resumes the copy",
+                   fill_id);
 }
 
 /* Whether the job is what is asked for and may yet serve; waits until it does. */

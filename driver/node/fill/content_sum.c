@@ -131,10 +131,9 @@ int dc_content_sum_compare(const char *found, const char *expected, struct dc_er
     if (!dc_content_sum_parse(found, &is) || !dc_content_sum_parse(expected, &was) ||
         is.block != was.block || dc_sum_same(&is.sum, &was.sum))
         return 0;
-    (void)dc_fail(
-        err, DC_CORRUPT, 0,
-        "the volume that was copied differs from what it was filled with: its content "
-        "has the sum %s, expected %s; check its storage",
-        found, expected);
+    (void)dc_fail(err, DC_CORRUPT, 0,
+                  "the source volume has changed since it was populated: its checksum is %s, "
+                  "expected %s; check its storage",
+                  found, expected);
     return dc_err_set_checksum_differs(err);
 }

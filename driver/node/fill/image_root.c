@@ -92,8 +92,7 @@ static int ask_container(const char *path, int *ret, char **ret_labels, struct d
         }
         if (dc_clock_ns() >= until)
             return dc_fail(err, DC_UNAVAILABLE, peer < 0 ? sys : 0,
-                           "the container of the image does not hand over its files at %s",
-                           path);
+                           "the image's container does not provide its files at %s", path);
         (void)nanosleep(&look, NULL);
     }
 }

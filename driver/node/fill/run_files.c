@@ -25,8 +25,9 @@ static int probe_folders(const struct dc_files_run *r, const char *validator,
     dc_folders_probe(r->folders, r->agent, r->files, &probe);
     *err = probe.err;
     if (err->kind == DC_OK && validator && strcmp(validator, r->folders->info.validator) != 0)
-        return dc_fail(err, DC_CHANGED, 0,
-                       "the source of a folder has changed since it was first listed");
+        return dc_fail(
+            err, DC_CHANGED, 0,
+            "the source of an entry in spec.folders has changed since it was first listed");
     return err->kind == DC_OK ? 0 : -1;
 }
 

@@ -51,7 +51,7 @@ static void explain_no_space(struct fill_run *r, struct dc_err *err)
     dc_err_clear(err);
     dc_fail(err, DC_NO_SPACE, 0,
             "the image needs %llu bytes (%s) and the volume's file system has room for %s; use "
-            "a claim of at least %llu bytes (%s)",
+            "a PVC of at least %llu bytes (%s)",
             (unsigned long long)status.progress.image,
             dc_size_text(status.progress.image, image), dc_size_text(max, room),
             (unsigned long long)bytes, dc_size_text(bytes, needed));
@@ -243,7 +243,7 @@ static int fill_file(struct fill_run *r, bool resume, struct dc_err *err)
         r->spec.max_bytes = DC_MAX(space.max, dc_align_up(r->exact->size, SECTOR));
     if (is_blank(r) && space.file == 0)
         return dc_fail(err, DC_NO_SPACE, 0,
-                       "the file system at %s has no room for a disk; use a larger claim", dir);
+                       "the file system at %s has no room for a disk; use a larger PVC", dir);
     if (is_blank(r))
         r->spec.source.blank_bytes = r->spec.file_bytes;
     if (dc_run_engine(r, err) == 0)

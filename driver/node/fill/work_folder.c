@@ -52,11 +52,11 @@ static int refuse_name(const char *name, struct dc_err *err)
 {
     char show[ENTRY_PATH_SHOW];
 
-    return dc_fail(
-        err, DC_NOT_EMPTY, 0,
-        "the new volume is not empty: it has \"%s\", which this fill has no record of and "
-        "leaves alone. Its storage may be shared with other volumes, or was used before",
-        entry_path_show(name, show));
+    return dc_fail(err, DC_NOT_EMPTY, 0,
+                   "the new volume is not empty: it contains \"%s\", which Decant has no "
+                   "record of writing and leaves alone. Its storage may be shared with other "
+                   "volumes, or was used before",
+                   entry_path_show(name, show));
 }
 
 struct look {

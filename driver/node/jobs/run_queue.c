@@ -98,8 +98,8 @@ static void show_memory_wait(struct dc_table *t, struct dc_job *job, bool waits)
     p->waits[0] = '\0';
     if (waits)
         (void)snprintf(p->waits, sizeof p->waits,
-                       "other fills hold the %s of memory that the agent has for them; this "
-                       "one continues in its turn",
+                       "other transfers are using the agent's %s of memory; this one continues "
+                       "when memory is free",
                        dc_size_text(t->memory.bytes, all));
     dc_job_changed(t, job, true);
 }

@@ -9,7 +9,8 @@
 #include "node/jobs/table.h"
 
 /* With how many run. */
-#define DC_TURNS_TAKEN "%u fills run on this node, which is the limit; try again soon"
+#define DC_TURNS_TAKEN \
+    "%u transfers are running on this node, which is the limit; try again soon"
 
 /* Under the table's lock: give a job its place among those that wait. */
 void dc_turn_queue(struct dc_table *t, struct dc_job *job);

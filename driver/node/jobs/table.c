@@ -263,13 +263,13 @@ static int check_crowd(const struct dc_table *t, const struct dc_job *fresh, str
     }
     if (fresh->upload && !dc_fair_room(own, all, DC_TABLE_UPLOADS_MAX))
         return dc_fail(err, DC_BUSY, 0,
-                       "%u fills on this node wait for uploads, %u of them for this namespace; "
-                       "send some of them, or delete their claims",
+                       "%u PVCs on this node are waiting for uploads, %u of them for this "
+                       "namespace; finish some of those uploads",
                        all, own);
     if (!fresh->upload && !dc_fair_room(own, all, DC_TABLE_WAITING_MAX))
         return dc_fail(err, DC_BUSY, 0,
-                       "%u fills run and %u wait on this node, %u of them for this namespace; "
-                       "try again later",
+                       "%u transfers are running and %u are queued on this node, %u of them "
+                       "for this namespace; try again later",
                        t->n_running, all, own);
     return 0;
 }

@@ -238,7 +238,7 @@ void dc_job_awaited(struct dc_table *t, struct dc_job *job);
 
 /* What a fill is told to have ended with that an earlier agent began. */
 #define DC_RESTARTED_TEXT \
-    "the agent was restarted during the fill, which the next try resumes; start it again"
+    "the agent was restarted during the transfer; start it again to resume"
 
 /* The generations of a fill that were seen and cancelled. */
 void dc_table_remember(struct dc_table *t, const char *fill_id, int64_t seen,

@@ -45,7 +45,7 @@ static int find_place(const struct dc_checksum_file *f, struct place *ret, struc
             "expected an image that is a file of a web server or an object in a bucket");
     if (!f->name[0] || f->name[0] == '.' || f->name[strspn(f->name, NAME_CHARACTERS)])
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "expected the name of a file in the folder of the image");
+                       "expected the name of a file in the directory of the image");
     while (strchr(" \t\r\n", url[end - 1])) /* pasted with it */
         end--;
     dc_autofree char *escaped = strndup(slash + 1, end - (size_t)(slash + 1 - url));
@@ -79,7 +79,7 @@ static int pull_all(const struct dc_task_call *call, struct dc_source *src, char
             return -1;
     }
     return dc_fail(err, DC_BAD_INPUT, 0,
-                   "it has more than 1 MiB; expected a list of checksums");
+                   "it is larger than 1 MiB; expected a list of checksums");
 }
 
 /* The input is the name of the image, and the output its checksum. */

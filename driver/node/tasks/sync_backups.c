@@ -371,8 +371,9 @@ static int describe_backup(const struct sync *s, const struct dc_backup *b,
     const char *periods[DC_PERIODS];
     size_t n = 0;
 
-    if (begin_backup(b->name, b->kept ? "" : get_word(s->obstacles, b, "it waits for its turn"),
-                     ret, err) != 0)
+    if (begin_backup(b->name,
+                     b->kept ? "" : get_word(s->obstacles, b, "it is queued for deletion"), ret,
+                     err) != 0)
         return -1;
     Decant__V1alpha1__Backup *m = *ret;
     m->stored_bytes = b->bytes;

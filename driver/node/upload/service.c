@@ -32,7 +32,8 @@ static struct dc_upload *find_upload(struct dc_agent *agent, const char *name,
     struct dc_upload *u = dc_upload_get(&agent->uploads, name, fill_id);
 
     if (!u)
-        (void)dc_fail(err, DC_NOT_FOUND, 0, "no fill on this node waits for Upload %s", name);
+        (void)dc_fail(err, DC_NOT_FOUND, 0, "no PVC on this node is waiting for Upload %s",
+                      name);
     return u;
 }
 
@@ -179,13 +180,12 @@ static bool lacks_turn(const struct put *p)
 static int fail_unready(const struct put *p, struct dc_err *err)
 {
     if (p->u->gone)
-        return dc_fail(err, DC_NOT_FOUND, 0, "the fill has ended: look at the claim's events");
+        return dc_fail(err, DC_NOT_FOUND, 0, "the transfer has ended; check the PVC's events");
     if (lacks_turn(p))
         return dc_fail(err, DC_EXHAUSTED, 0,
-                       "this node runs its maximum number of fills, or all that it has memory "
-                       "for, and this one is queued "
-                       "after them; try again soon");
-    return dc_fail(err, DC_UNAVAILABLE, 0, "the fill is not ready yet; try again");
+                       "this node is at its limit of transfers or memory, so this upload is "
+                       "queued; try again soon");
+    return dc_fail(err, DC_UNAVAILABLE, 0, "the volume is not ready yet; try again");
 }
 
 /* Under the lock: do so many calls wait that those of others might not get through? */
@@ -341,7 +341,7 @@ static int put_bytes(struct put *p, struct dc_push_source *in, struct dc_err *er
     if (s.closed || s.wanted != req->offset)
         return 0; /* the state says which byte is wanted */
     if (!s.ready)
-        return dc_fail(err, DC_UNAVAILABLE, 0, "the fill is not ready yet; try again");
+        return dc_fail(err, DC_UNAVAILABLE, 0, "the volume is not ready yet; try again");
     if ((first || total > 0) && dc_push_source_total(in, total, err) != 0)
         return -1;
     if (activate_fill(p, err) != 0)
