@@ -57,7 +57,7 @@ int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
         (spec->provisioner &&
          !dc_new_volume_mark(dc_json_at(made, "metadata.annotations"), spec->provisioner))) {
         json_decref(made);
-        return dc_fail(err, DC_NO_MEMORY, 0, "hidden claim %s", name);
+        return dc_fail(err, DC_NO_MEMORY, 0, "temporary PVC %s", name);
     }
     *ret = made;
     return 0;
@@ -135,7 +135,7 @@ int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret
                   dc_json_text_or_empty(spec->origin, "metadata.name"), "spec", body);
     if (!ok || !made) {
         json_decref(made);
-        return dc_fail(err, DC_NO_MEMORY, 0, "PersistentVolume for hidden claim %s",
+        return dc_fail(err, DC_NO_MEMORY, 0, "PersistentVolume for temporary PVC %s",
                        spec->claim);
     }
     *ret = made;
@@ -157,7 +157,7 @@ int dc_second_volume_make_claim(const struct dc_second_volume_spec *spec, json_t
                              DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true", "spec", body);
 
     if (!made)
-        return dc_fail(err, DC_NO_MEMORY, 0, "hidden claim %s", spec->claim);
+        return dc_fail(err, DC_NO_MEMORY, 0, "temporary PVC %s", spec->claim);
     *ret = made;
     return 0;
 }

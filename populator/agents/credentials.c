@@ -150,10 +150,10 @@ int dc_docker_login(const char *config, const char *url, char **ret_user, char *
     json_object_foreach (auths, key, entry)
         (void)dc_buf_addf(&others, "%s%s", others.len > 0 ? ", " : "", key);
     if (!found)
-        return dc_fail(err, DC_NOT_FOUND, 0, "it has no login for %s, but for: %s", image.host,
-                       others.len > 0 ? others.data : "none");
+        return dc_fail(err, DC_NOT_FOUND, 0, "it has no credentials for %s, only for: %s",
+                       image.host, others.len > 0 ? others.data : "none");
     if (dc_docker_config_pair(json_object_get(auths, found), ret_user, ret_password, err) != 0)
-        return dc_wrap(err, "the login for %s", found);
+        return dc_wrap(err, "the credentials for %s", found);
     return 0;
 }
 
@@ -360,7 +360,7 @@ static int take_age_key(struct dc_credentials *c, const struct dc_need *need,
     if (!json_is_string(coded))
         return dc_fail(
             err, DC_NOT_FOUND, 0,
-            "Secret %s (%s.secretRef) needs the entry \"key\", with what age-keygen writes",
+            "Secret %s (%s.secretRef) needs the entry \"key\", with the output of age-keygen",
             need->name, field_of(need));
     if (secret_text(coded, DC_AGE_KEYS_TEXT, &text, err) != 0 ||
         dc_age_keys_check(text, err) != 0)
@@ -390,8 +390,8 @@ static int take_ca(char **to, const struct dc_need *need, json_t *data, struct d
         return dc_fail(err, DC_BAD_INPUT, 0, "ConfigMap %s (%s) is too large; limit: 512 KiB",
                        name, field);
     if (pem.len == 0)
-        return dc_fail(err, DC_NOT_FOUND, 0, "ConfigMap %s (%s) holds no PEM certificate", name,
-                       field);
+        return dc_fail(err, DC_NOT_FOUND, 0, "ConfigMap %s (%s) contains no PEM certificate",
+                       name, field);
     dc_secret_free(to);
     *to = dc_buf_steal(&pem);
     return *to ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "certificates of ConfigMap %s", name);

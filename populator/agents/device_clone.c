@@ -160,7 +160,7 @@ const char *dc_device_clone_problem(const struct dc_device_clone_spec *spec)
         dc_latest_problem(spec->view, dc_device_clone_find(spec->view, spec->claim));
 
     if (!choose_class(spec)[0])
-        return "it has no storage class for temporary volumes";
+        return "it has no StorageClass for temporary volumes";
     return problem[0] ? problem : "nothing was reported in time";
 }
 

@@ -169,8 +169,8 @@ static void on_exchanged(void *arg, struct dc_login *login, const struct dc_err 
     if (err->kind != DC_OK) {
         if (j->wants_audience)
             (void)dc_wrap(&j->err,
-                          "its token is for %s, whatever " NOTE_AUDIENCE
-                          " says; let the role trust that audience too",
+                          "its token is for %s, regardless of " NOTE_AUDIENCE
+                          "; configure the role to trust that audience too",
                           j->service.audience);
         end_job(j);
         return;
@@ -262,7 +262,7 @@ static int take_role(struct dc_login_job *j, const json_t *account, struct dc_er
     j->wants_audience = is_s3 && audience && strcmp(audience, j->service.audience) != 0;
     if (!role || !role[0])
         return is_s3 ? dc_fail(err, DC_NOT_FOUND, 0,
-                               "it names no role; annotate it with " NOTE_ROLE "=ARN")
+                               "it specifies no role; annotate it with " NOTE_ROLE "=ARN")
                      : 0;
     j->role = strdup(role);
     return j->role ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "role");
@@ -295,8 +295,8 @@ static void run_job(struct dc_login_job *j)
     if (j->err.kind == DC_OK &&
         dc_kube_has_audience(j->logins->runtime->kube, j->service.audience))
         (void)dc_fail(&j->err, DC_DENIED, 0,
-                      "the API server takes tokens for %.100s as its own, so the token service "
-                      "could use them there; remove that from its --api-audiences",
+                      "the API server itself accepts tokens for %.100s, so the token service "
+                      "could use them there; remove that audience from its --api-audiences",
                       j->service.audience);
     if (j->err.kind == DC_OK)
         ask_api(j, &request, on_account);
@@ -406,7 +406,7 @@ int dc_login_take(const struct dc_view *view, struct dc_credentials *c, struct d
         return 0;
     if (j->err.kind != DC_OK) {
         *err = j->err;
-        (void)dc_wrap(err, "ServiceAccount %.100s cannot log in", j->account);
+        (void)dc_wrap(err, "ServiceAccount %.100s cannot authenticate", j->account);
         return j->at > 0 ? dc_wrap(err, "spec.folders[%zu]", j->at - 1) : -1;
     }
     for (size_t i = 0; i < DC_LOGINS_MAX; i++) {

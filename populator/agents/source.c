@@ -67,9 +67,10 @@ static int check_http(const json_t *http, struct dc_err *err)
     size_t i;
 
     if (has_userinfo(url))
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "spec.http.url holds a user name: put it and the password in a Secret "
-                       "(keys accessKeyId, secretKey) named by spec.http.secretRef");
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "spec.http.url contains a user name: put it and the password in a Secret (keys "
+            "accessKeyId, secretKey) referenced by spec.http.secretRef");
     size_t n = json_array_size(json_object_get(http, "extraHeaders"));
     if (n > DC_MAX_HEADERS ||
         json_array_size(json_object_get(http, "secretExtraHeaders")) > DC_MAX_HEADERS)
@@ -97,7 +98,7 @@ static int check_content(const json_t *spec, bool block, struct dc_err *err)
     if (archive && block)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "spec.contentType archive is unpacked into a file system: recreate the "
-                       "claim with volumeMode Filesystem, or use contentType kubevirt");
+                       "PVC with volumeMode Filesystem");
     if (nodes[0] && strcmp(nodes, "create") != 0 && strcmp(nodes, "refuse") != 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "spec.deviceNodes is \"%s\": expected refuse or create", nodes);
@@ -148,11 +149,12 @@ static int check_bucket(const json_t *spec, const char *field, struct dc_err *er
     if (has_userinfo(dc_json_text_or_empty(bucket, "url")))
         return dc_fail(
             err, DC_BAD_INPUT, 0,
-            "%s.url holds a user name: put the keys in a Secret named by %s.secretRef", field,
-            field);
+            "%s.url contains a user name: put the keys in a Secret referenced by %s.secretRef",
+            field, field);
     if (dc_source_account(spec) && dc_json_text_or_empty(bucket, "secretRef")[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%s has secretRef and serviceAccountName: leave one out", field);
+                       "%s has both secretRef and serviceAccountName: remove one of them",
+                       field);
     return make_bucket_url(spec, checked, err) == 0 ? 0 : dc_wrap(err, "%s", field);
 }
 
@@ -201,7 +203,7 @@ static int check_files(const json_t *spec, const struct dc_import_kind *kind, bo
 
     if (block)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "spec.contentType files needs a file system: recreate the claim with "
+                       "spec.contentType files needs a file system: recreate the PVC with "
                        "volumeMode Filesystem");
     for (size_t i = 0; i < DC_LEN(of_one_file); i++)
         if (json_object_get(spec, of_one_file[i]) &&
@@ -595,11 +597,12 @@ int dc_source_message_check(const struct dc_source_message *m, struct dc_err *er
 
     if (bytes <= MESSAGE_MAX)
         return 0;
-    return dc_fail(err, DC_BAD_INPUT, 0,
-                   "the certificates and logins of the source have %zu KiB, with those of the "
-                   "proxy once for each folder; limit: %u KiB; keep only the certificates that "
-                   "are needed in certConfigMap and trustedCAProxy",
-                   bytes >> 10, MESSAGE_MAX >> 10);
+    return dc_fail(
+        err, DC_BAD_INPUT, 0,
+        "the certificates and credentials of the source total %zu KiB, counting those of the "
+        "proxy once for each entry in spec.folders; limit: %u KiB; keep only the certificates "
+        "that are needed in certConfigMap and trustedCAProxy",
+        bytes >> 10, MESSAGE_MAX >> 10);
 }
 
 void dc_source_message_folders(const json_t *spec, const struct dc_credentials *c,

@@ -34,7 +34,7 @@ struct dc_opt *dc_token_services_options(struct dc_opt *o, struct dc_token_servi
         .kind = DC_OPT_LIST,
         .value = &s->s3,
         .arg = "[STORE=]URL",
-        .help = "Token service that gives ServiceAccounts a login for Amazon S3, such as "
+        .help = "Token service that issues ServiceAccounts credentials for Amazon S3, such as "
                 "https://sts.eu-west-1.amazonaws.com; or for the store STORE, such as "
                 "https://s3.example.org=https://s3.example.org. It receives their tokens. May "
                 "be repeated. Default: none."};
@@ -178,8 +178,8 @@ static int find_s3(const struct dc_token_services *s, const char *origin,
         return 0;
     }
     return dc_fail(err, DC_DENIED, 0,
-                   "no token service is named for %.100s; an administrator gives "
-                   "decant-controller the option --s3-token-service=%.100s%sURL",
+                   "no token service is configured for %.100s; an administrator must start "
+                   "decant-controller with the option --s3-token-service=%.100s%sURL",
                    origin ? origin : "Amazon S3", origin ? origin : "", origin ? "=" : "");
 }
 
@@ -191,13 +191,13 @@ static int find_google(const struct dc_token_services *s, const char *origin,
 
     if (strcasecmp(origin, GOOGLE_STORE) != 0)
         return dc_fail(err, DC_DENIED, 0,
-                       "its login goes only to " GOOGLE_STORE
+                       "its credentials are sent only to " GOOGLE_STORE
                        ", not to %.100s; use gs://BUCKET/OBJECT",
                        origin);
     if (!s->google)
         return dc_fail(err, DC_DENIED, 0,
-                       "no identity provider is named for Google; an administrator gives "
-                       "decant-controller the option --google-identity-provider");
+                       "no identity provider is configured for Google; an administrator must "
+                       "start decant-controller with the option --google-identity-provider");
     if (find_google_audience(s->google, found.audience, err) != 0)
         return -1;
     *ret = found;

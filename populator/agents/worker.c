@@ -500,9 +500,8 @@ int dc_worker_secret(const struct dc_worker_spec *spec, const struct dc_rotation
     if (!ca->ca.now.crt || !ca->ca.now.key ||
         dc_ca_issue(&ca->ca.now, &leaf, now_s, &pair, err) != 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "no certificate can be made for a worker pod: Secret " DC_CA_SECRET
-                       " has no "
-                       "valid authority with its key in tls.crt and tls.key");
+                       "cannot issue a certificate for a worker pod: Secret " DC_CA_SECRET
+                       " has no valid CA certificate and key in tls.crt and tls.key");
     dc_autojson json_t *owner = make_all_owners(spec);
     /* Immutable, so that kubelet need not watch it as long as the pod is there (KEP-1412). */
     json_t *made = json_pack(
@@ -525,10 +524,10 @@ int dc_hidden_claim_source(const json_t *hidden, json_t **ret, struct dc_err *er
     const char *text = dc_json_annotation(hidden, DC_NOTE_SOURCE);
 
     if (!text)
-        return dc_fail(err, DC_CORRUPT, 0, "hidden claim %s has no annotation " DC_NOTE_SOURCE,
+        return dc_fail(err, DC_CORRUPT, 0, "temporary PVC %s has no annotation " DC_NOTE_SOURCE,
                        dc_json_text_or_empty(hidden, "metadata.name"));
     if (dc_json_parse(text, strlen(text), ret, err) != 0)
-        return dc_wrap(err, "annotation " DC_NOTE_SOURCE " of hidden claim %s",
+        return dc_wrap(err, "annotation " DC_NOTE_SOURCE " of temporary PVC %s",
                        dc_json_text_or_empty(hidden, "metadata.name"));
     return 0;
 }

@@ -37,8 +37,8 @@ static int create_pod(struct dc_view *view, const struct dc_worker_spec *spec,
         return -1;
     if (dc_view_get(view, DC_KUBE_POD, dc_namespace(pod), dc_name(pod)))
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "a pod named %s is in the hidden namespace and is not ours: an "
-                       "administrator has to delete it",
+                       "a pod named %s exists in the volumes namespace but was not created by "
+                       "Decant; an administrator has to delete it",
                        dc_name(pod));
     dc_worker_create(view, dc_steal(pod), out);
     return 0;
