@@ -20,37 +20,37 @@ static struct dc_opt *add_options(struct dc_opt *o, void *settings)
 {
     struct dc_cache_limits *limits = settings;
 
-    *o++ = (struct dc_opt){
-        .name = "cache-limit",
-        .kind = DC_OPT_SIZE,
-        .value = &limits->cluster_bytes,
-        .arg = "SIZE",
-        .max = INT64_MAX,
-        .help = "Storage that the cached volumes and spares of all Imports may ask for "
-                "together. 0: nothing is cached. Default: 500Gi."};
-    *o++ = (struct dc_opt){
-        .name = "cache-namespace-limit",
-        .kind = DC_OPT_SIZE,
-        .value = &limits->namespace_bytes,
-        .arg = "SIZE",
-        .max = INT64_MAX,
-        .help = "The same for the Imports of one namespace, whose ResourceQuota does not count "
-                "these volumes. Default: 100Gi."};
-    *o++ = (struct dc_opt){
-        .name = "cache-max-days",
-        .kind = DC_OPT_U64,
-        .value = &limits->max_days,
-        .arg = "N",
-        .max = 36500,
-        .help = "Age at which a cached volume is deleted, so that the next claim reads and "
-                "verifies the source again. 0: never. Default: 30."};
+    *o++ = (struct dc_opt){.name = "cache-limit",
+                           .kind = DC_OPT_SIZE,
+                           .value = &limits->cluster_bytes,
+                           .arg = "SIZE",
+                           .max = INT64_MAX,
+                           .help =
+                               "Limit on the total storage requested by the cached volumes and "
+                               "spares of all Imports. 0 disables the cache. Default: 500Gi."};
+    *o++ =
+        (struct dc_opt){.name = "cache-namespace-limit",
+                        .kind = DC_OPT_SIZE,
+                        .value = &limits->namespace_bytes,
+                        .arg = "SIZE",
+                        .max = INT64_MAX,
+                        .help = "The same limit for the Imports of one namespace, whose "
+                                "ResourceQuota does not count these volumes. Default: 100Gi."};
+    *o++ =
+        (struct dc_opt){.name = "cache-max-days",
+                        .kind = DC_OPT_U64,
+                        .value = &limits->max_days,
+                        .arg = "N",
+                        .max = 36500,
+                        .help = "Age at which a cached volume is deleted, so that the next PVC "
+                                "reads and verifies the source again. 0: never. Default: 30."};
     *o++ = (struct dc_opt){
         .name = "cache-shared-namespace",
         .kind = DC_OPT_LIST,
         .value = &limits->shared,
         .arg = "NAME",
         .help = "Namespace whose Imports share cached volumes and spares with those of the "
-                "other namespaces named here; * for all. Each claim still asks the source with "
+                "other namespaces named here; * for all. Each PVC still asks the source with "
                 "its own credentials. May be repeated. Default: none."};
     return o;
 }
@@ -59,17 +59,17 @@ enum family { BYTES, LIMIT, VOLUMES, HITS, DELETIONS, FAMILIES };
 
 static const struct dc_metric metrics[FAMILIES] = {
     [BYTES] = {.name = "decant_controller_cache_bytes",
-               .help = "Storage that cached volumes and spares count for.",
+               .help = "Storage used by cached volumes and spares.",
                .kind = DC_METRIC_GAUGE},
     [LIMIT] = {.name = "decant_controller_cache_limit_bytes",
-               .help = "The limit of that.",
+               .help = "Storage limit of the cache.",
                .kind = DC_METRIC_GAUGE},
     [VOLUMES] = {.name = "decant_controller_cache_volumes",
-                 .help = "Cached volumes and spares that are filled.",
+                 .help = "Cached volumes and spares that are populated.",
                  .kind = DC_METRIC_GAUGE,
                  .labels = {"kind"}},
     [HITS] = {.name = "decant_controller_cache_hits_total",
-              .help = "Volumes for users' claims that came from a cache.",
+              .help = "Volumes for users' PVCs that came from a cache.",
               .kind = DC_METRIC_COUNTER,
               .labels = {"kind"}},
     [DELETIONS] = {.name = "decant_controller_cache_deletions_total",

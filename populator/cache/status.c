@@ -78,17 +78,19 @@ static json_t *describe(const json_t *import, const struct summary *sum)
                                                                                     : "Full",
                           dc_json_annotation(sum->given_up, DC_NOTE_CACHE_MESSAGE));
     if (sum->fills)
-        return make_state("Filling", "a volume is being filled, and claims wait for it");
+        return make_state("Filling",
+                          "a cached volume is being populated, and PVCs are waiting for it");
     if (sum->volumes == 0)
-        return make_state("Empty", "the next claim fills the cache");
+        return make_state("Empty", "the next PVC populates the cache");
     if (sum->spare_failure)
         return json_pack("{ss ss+}", "state", "Ready", "message",
-                         "a spare could not be made, and is tried again: ", sum->spare_failure);
-    return make_state("Ready",
-                      sum->spares < sum->volumes * dc_json_int(import, "spec.cache.spares")
-                          ? "claims are made from the cache; further spares are made "
-                            "as far as its limits allow"
-                          : "claims are made from the cache");
+                         "a spare volume could not be created; retrying after this error: ",
+                         sum->spare_failure);
+    return make_state(
+        "Ready",
+        sum->spares < sum->volumes * dc_json_int(import, "spec.cache.spares")
+            ? "PVCs are cloned from the cache; more spares are created as its limits allow"
+            : "PVCs are cloned from the cache");
 }
 
 static json_t *make_cache(const json_t *import, const struct summary *sum)
