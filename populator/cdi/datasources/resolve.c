@@ -128,16 +128,16 @@ static void plan_unresolved(const struct dc_ds_observed *o, struct dc_ds_plan *p
                    "spec.source.dataSource is in namespace %s; expected a DataSource in %s",
                    named->ns, o->self.ns);
     else if (strcmp(named->name, o->self.name) == 0)
-        set_reason(p, "SelfReference",
-                   "spec.source.dataSource names this DataSource itself; expected another one");
+        set_reason(
+            p, "SelfReference",
+            "spec.source.dataSource references this DataSource itself; expected another one");
     else if (!o->next_exists)
         set_reason(p, "NotFound", "DataSource %s/%s does not exist", named->ns, named->name);
     else if (o->next.kind == DC_DS_DATASOURCE)
-        set_reason(
-            p, "MaxReferenceDepthReached",
-            "DataSource %s names a further DataSource, %s; expected one that names a claim "
-            "or snapshot",
-            named->name, o->next.name);
+        set_reason(p, "MaxReferenceDepthReached",
+                   "DataSource %s references another DataSource, %s; expected one that "
+                   "references a PVC or snapshot",
+                   named->name, o->next.name);
     else
         set_reason(p, "NoSource", "spec.source of DataSource %s is empty", named->name);
 }
@@ -150,15 +150,15 @@ static void plan_claim(const struct dc_ds_observed *o, struct dc_ds_plan *p)
 
     if (o->origin.unfilled)
         set_reason(p, "Failed",
-                   "claim %s/%s is bound to a volume that was not filled from its source", ns,
+                   "PVC %s/%s is bound to a volume that was not populated from its source", ns,
                    name);
     else if (follows)
-        set_reason(p, phase, "claim %s/%s is not filled yet: its DataVolume has the phase %s",
+        set_reason(p, phase, "PVC %s/%s is not populated yet: its DataVolume has the phase %s",
                    ns, name, phase);
     else if (o->origin.exists || phase[0])
-        set_reason(p, "Pending", "claim %s/%s has no volume yet", ns, name);
+        set_reason(p, "Pending", "PVC %s/%s has no volume yet", ns, name);
     else
-        set_reason(p, "NotFound", "claim %s/%s does not exist", ns, name);
+        set_reason(p, "NotFound", "PVC %s/%s does not exist", ns, name);
 }
 
 static void plan_snapshot(const struct dc_ds_observed *o, struct dc_ds_plan *p)

@@ -72,11 +72,9 @@ static void create_claim(struct dc_view *v, const struct dc_dv_observation *s,
         dc_add_event(out, DC_KUBE_WARNING, DC_IGNORED, "%s", ignored.text);
     if (dc_dv_guesses_modes(s->dv, &s->defaults))
         dc_add_event(out, DC_KUBE_WARNING, "ModesAssumed",
-                     "StorageProfile %s has no claimPropertySet for this claim, which is "
-                     "ReadWriteOnce and, unless it "
-                     "needs to be Block, Filesystem; for other modes, set "
-                     "spec.claimPropertySets there and "
-                     "create the DataVolume again",
+                     "StorageProfile %s has no claimPropertySet for this PVC, so it defaults "
+                     "to ReadWriteOnce, and to Filesystem unless Block is required; for other "
+                     "modes, set spec.claimPropertySets there and create the DataVolume again",
                      dc_name(s->defaults.storage.class));
 }
 

@@ -147,8 +147,7 @@ static const char *find_advice(const struct dc_dv_observed *o)
     if (remedy == DC_REMEDY_LARGER_VOLUME)
         return "; create the DataVolume again with a larger size";
     if (dc_dv_is_retried(o))
-        return "; correct the source, or create the DataVolume again with another one. "
-               "Retried automatically";
+        return "; fix the source. Decant retries automatically";
     return remedy == DC_REMEDY_NONE || remedy == DC_REMEDY_RETRY
                ? ""
                : "; create the DataVolume again";

@@ -287,7 +287,7 @@ static void list_ignored_notes(const json_t *dv, struct dc_ignored *ret)
         {DC_DV_PREFIX "storage.pod.retainAfterCompletion", "true", "no pod is kept"},
         {DC_DV_PREFIX "storage.deleteAfterCompletion", "true",
          "a complete DataVolume stays until you delete it"},
-        {DC_DV_NOTE_POPULATOR, "false", "the claim is bound when it is filled"},
+        {DC_DV_NOTE_POPULATOR, "false", "the PVC is bound when it is populated"},
     };
 
     for (size_t i = 0; i < DC_LEN(notes); i++) {
@@ -306,20 +306,21 @@ void dc_dv_list_ignored(const json_t *dv, const struct dc_dv_defaults *defaults,
 
     if (dc_dv_preallocates(dv, defaults) && given)
         dc_ignored_add(ret, "", "preallocation of the CDI object",
-                       "set it in the source that dataSourceRef names");
+                       "set it in the source that dataSourceRef references");
     else if (dc_dv_preallocates(dv, defaults) &&
              dc_json_text_is(dv, "spec.contentType", "archive"))
-        dc_ignored_add(ret, "spec.", "preallocation", "it is for disks, not for archives");
+        dc_ignored_add(ret, "spec.", "preallocation",
+                       "it applies only to disk images, not to archives");
     if (strncmp(dc_json_text_or_empty(dv, "spec.priorityClassName"), system, strlen(system)) ==
         0)
         dc_ignored_add(ret, "spec.", "priorityClassName",
-                       "worker pods get no class of the system");
+                       "worker pods cannot use system PriorityClasses");
     if (dc_json_annotation(dv, DC_NOTE_CHECKSUM) &&
         (given || dc_dv_source(dv) == DC_DV_CLONE ||
          dc_json_at(dv, "spec.source.http.checksum")))
         dc_ignored_add(
             ret, "the annotation ", DC_NOTE_CHECKSUM,
-            "it is for imports and uploads of spec.source that have no checksum there");
+            "it applies only to imports and uploads without a checksum in spec.source");
     list_ignored_notes(dv, ret);
 }
 

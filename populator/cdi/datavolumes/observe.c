@@ -142,10 +142,9 @@ static void observe_data(struct dc_view *v, struct dc_dv_observation *s)
     if (!o->claim.unfilled)
         return;
     (void)snprintf(s->why, sizeof s->why,
-                   "the claim is bound to volume %s, which was not filled from its source; "
-                   "expected a new volume. Use a storage class without Available volumes, or "
-                   "take this one as it is: annotate the claim with " DC_NOTE_ACCEPT_VOLUME
-                   "=%s",
+                   "the PVC is bound to PV %s, which was not populated from its source. Use a "
+                   "StorageClass without Available PVs, or accept this one as it is: annotate "
+                   "the PVC with " DC_NOTE_ACCEPT_VOLUME "=%s",
                    volume, volume);
     o->population.phase = DC_PHASE_Failed;
     o->population.reason = "ClaimBoundElsewhere";
@@ -228,12 +227,11 @@ static enum dc_dv_reference resolve_reference(struct dc_view *v, struct dc_dv_ob
     dc_ds_plan_next(&o.observed, &plan);
     *ret = plan.origin;
     if (ret->kind != DC_DS_NOTHING && strcmp(ret->ns, ns) != 0 && strcmp(ret->ns, own) != 0) {
-        (void)snprintf(
-            s->why, sizeof s->why,
-            "insufficient permissions in clone source namespace %s: DataSource %s/%s "
-            "leads there; expected a source in its own namespace. To clone it, name "
-            "it in spec.source",
-            ret->ns, ns, name);
+        (void)snprintf(s->why, sizeof s->why,
+                       "insufficient permissions in clone source namespace %s: DataSource "
+                       "%s/%s points to a source outside its own namespace. To clone that "
+                       "source, specify it in spec.source",
+                       ret->ns, ns, name);
         return DC_DV_REFERENCE_FORBIDDEN;
     }
     (void)snprintf(s->why, sizeof s->why, "waiting for DataSource %s/%s: %s", ns, name,

@@ -235,16 +235,14 @@ static void report_no_claim(const struct dc_dv_observed *o, struct dc_dv_conditi
     if (lacks_modes(o) && o->untold_by)
         set_condition(
             c, false, "ErrClaimNotValid",
-            "StorageProfile %s provides no accessModes for this claim, and the provisioner "
-            "of the class has no CSIDriver object: set spec.claimPropertySets in the "
-            "profile, or recreate the DataVolume with spec.storage.accessModes",
+            "StorageProfile %s provides no accessModes for this PVC, and the provisioner of "
+            "the class has no CSIDriver object: set spec.claimPropertySets in the profile",
             o->untold_by);
     else if (lacks_modes(o))
         set_condition(
             c, false, "ErrClaimNotValid",
-            "waiting for the storage class, which does not exist, or for a default one: "
-            "its StorageProfile provides the accessModes and volumeMode that spec.storage "
-            "leaves out");
+            "waiting for the StorageClass (or a default one) to be created: its StorageProfile "
+            "provides the accessModes and volumeMode that spec.storage omits");
     else
         set_condition(c, false, "NotFound", "No PVC found%s",
                       o->pre_populated
@@ -274,26 +272,24 @@ static void plan_bound(const struct dc_dv_observed *o, struct dc_dv_condition *c
             c, false, "ErrClaimNotValid",
             "%s; create the DataVolume again with spec.storage.resources.requests.storage",
             o->source == DC_DV_CLONE
-                ? "the VolumeSnapshot does not report its size, and its claim is gone"
-                : "the image shows its size only when it is read");
+                ? "the VolumeSnapshot does not report its size, and its PVC is gone"
+                : "the size of the image is not known until it is read");
     else if (lacks_size(o))
-        set_condition(
-            c, false, "CloneSourceNotBound",
-            "waiting for what is cloned, because spec.storage has no size: it does not "
-            "exist yet, or has no volume");
+        set_condition(c, false, "CloneSourceNotBound",
+                      "waiting for the source of the clone, because spec.storage has no size: "
+                      "it does not exist yet, or has no volume");
     else if (o->claim.owner == DC_DV_NO_CLAIM)
         report_no_claim(o, c);
     else if (!is_mirrored(o) && o->claim.owner == DC_DV_FOREIGN)
-        set_condition(
-            c, false, "ErrResourceExists",
-            "the claim %s already exists and does not belong to this DataVolume; delete "
-            "one of them, or annotate the DataVolume with "
-            "cdi.kubevirt.io/allowClaimAdoption=true to use the claim as it is",
-            o->name);
+        set_condition(c, false, "ErrResourceExists",
+                      "the PVC %s already exists and does not belong to this DataVolume; "
+                      "delete one of them, or annotate the DataVolume with "
+                      "cdi.kubevirt.io/allowClaimAdoption=true to use the PVC as it is",
+                      o->name);
     else if (o->claim.lost)
         set_condition(c, false, "ClaimLost",
-                      "the claim %s lost its volume, and the data with it; delete the claim to "
-                      "fill a new one",
+                      "the PVC %s lost its volume, and the data with it; delete the PVC to "
+                      "populate a new one",
                       o->name);
     else if (o->claim.bound)
         set_condition(c, true, "Bound", "PVC %s Bound", o->name);
@@ -315,7 +311,7 @@ static void plan_running(const struct dc_dv_observed *o, enum dc_dv_step step,
     else if (has_problem(o) && !waits_for_source(o) && !is_source_busy(o))
         set_condition(c, false, dc_dv_failure_reason(o), "%s", failure);
     else if (step == DC_DV_RUNNING && o->population.phase >= DC_PHASE_Filling)
-        set_condition(c, true, "Pod is running", "the volume is being filled");
+        set_condition(c, true, "Pod is running", "the volume is being populated");
     else
         set_condition(c, false, o->population.reason, "%s", o->population.message);
 }

@@ -48,7 +48,7 @@ static void announce_action(int action, const char *image, const json_t *answer,
                      "image %s: a new version is imported", image);
     else if (action == DC_IC_MOVE_DATASOURCE)
         dc_add_event(out, DC_KUBE_NORMAL, "DataSourceUpdated",
-                     "image %s: the DataSource names this image from now on", image);
+                     "image %s: the DataSource points to this image from now on", image);
     else if (action == DC_IC_REMOVE_IMAGE)
         dc_add_event(out, DC_KUBE_NORMAL, "ImageRemoved", "image %s: it is outdated", image);
 }

@@ -170,7 +170,7 @@ static void observe_lone_claim(struct dc_view *v, const json_t *claim, struct dc
         .name = dc_name(claim),
         .used = used ? used : "",
         .problem = data == DC_DATA_MISSING
-                       ? "the claim is bound to a volume that was not filled from its source"
+                       ? "the PVC is bound to a volume that was not populated from its source"
                        : "",
         .step = data == DC_DATA_THERE     ? DC_IC_COMPLETE
                 : data == DC_DATA_MISSING ? DC_IC_FAILED

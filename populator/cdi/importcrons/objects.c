@@ -428,7 +428,7 @@ static void list_ignored(const json_t *cron, struct dc_ignored *ret)
     if (dc_is_set(dc_json_at(cron, "spec.serviceAccountName")) &&
         !dc_ic_foreign_namespace(cron))
         dc_ignored_add(ret, "spec.", "serviceAccountName",
-                       "it is for a claim of another namespace as the source");
+                       "it applies only if the source is a PVC in another namespace");
     if (dc_json_at(cron, "spec.importsToKeep") &&
         dc_json_text_is(cron, "spec.garbageCollect", "Never"))
         dc_ignored_add(ret, "spec.", "importsToKeep", "garbageCollect is Never");

@@ -79,14 +79,13 @@ static enum dc_ic_poll observe_found(struct dc_ic_observation *s, struct dc_ic_m
         memory->poll_problem[0] = '\0';
         return DC_IC_POLL_FOUND;
     }
-    (void)snprintf(
-        memory->poll_problem, sizeof memory->poll_problem, "%s",
-        dc_json_str(s->poll, "spec.checksumFile")
-            ? "the checksum file has no SHA-256 or SHA-512 checksum of the image; name another "
-              "one"
-            : "the server sends neither an ETag nor a date for the file, so new versions "
-              "cannot be recognised; name a checksum file in the "
-              "annotation " DC_NOTE_CHECKSUM_FILE);
+    (void)snprintf(memory->poll_problem, sizeof memory->poll_problem, "%s",
+                   dc_json_str(s->poll, "spec.checksumFile")
+                       ? "the checksum file has no SHA-256 or SHA-512 checksum of the image; "
+                         "specify another file"
+                       : "the server sends neither an ETag nor a date for the file, so new "
+                         "versions cannot be recognised; specify a checksum file in the "
+                         "annotation " DC_NOTE_CHECKSUM_FILE);
     return DC_IC_POLL_RUNNING;
 }
 
@@ -206,7 +205,7 @@ static bool find_namesake(struct dc_view *v, enum dc_kube_kind kind,
     (void)snprintf(s->taken, sizeof s->taken,
                    "%s %s exists and has no label " DC_DS_LABEL_CRON
                    "; delete it, or add the label with the name of this DataImportCron",
-                   kind == DC_KUBE_PVC ? "claim" : dc_kube_resource(kind)->kind, s->image);
+                   kind == DC_KUBE_PVC ? "PVC" : dc_kube_resource(kind)->kind, s->image);
     s->observed.refusal = s->taken;
     return true;
 }

@@ -266,10 +266,10 @@ static void plan_progressing(const struct dc_ic_observed *o, struct dc_ic_condit
         set_condition(c, true, "ImportProgressing", "VolumeSnapshot %s is being taken",
                       o->image.name);
     else if (o->image.step == DC_IC_RUNNING)
-        set_condition(c, true, "ImportProgressing", "DataVolume %s is being filled",
+        set_condition(c, true, "ImportProgressing", "DataVolume %s is being populated",
                       o->image.name);
     else
-        set_condition(c, false, "ImportScheduled", "DataVolume %s waits to be filled",
+        set_condition(c, false, "ImportScheduled", "DataVolume %s is waiting to be populated",
                       o->image.name);
 }
 
@@ -289,7 +289,7 @@ static const char *why_no_snapshot(const struct dc_ic_observed *o)
     if (o->image.snapshot || !o->wants_snapshots)
         return "";
     if (o->lacks_class)
-        return "its storage class has no VolumeSnapshotClass";
+        return "its StorageClass has no VolumeSnapshotClass";
     return o->image.has_snapshot ? o->image.problem : o->refusal;
 }
 
@@ -309,7 +309,7 @@ static void report_latest(const struct dc_ic_observed *o, struct dc_ic_condition
                       o->image.name, o->refusal[0] ? ": " : "", o->refusal);
     else
         set_condition(c, true, "UpToDate", "%s is the latest version%s%s", o->image.name,
-                      why_no_snapshot(o)[0] ? "; it is kept as a claim: " : "",
+                      why_no_snapshot(o)[0] ? "; it is kept as a PVC: " : "",
                       why_no_snapshot(o));
 }
 
@@ -317,7 +317,7 @@ static const char *explain_missing_digest(const struct dc_ic_observed *o)
 {
     if (o->poll.problem[0])
         return o->poll.problem;
-    return o->follows_claim ? "the claim that is the source does not exist yet"
+    return o->follows_claim ? "the source PVC does not exist yet"
                             : "the source has not been read yet";
 }
 
@@ -355,21 +355,20 @@ static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_conditi
                       o->image.snapshot ? "VolumeSnapshot" : "DataVolume", o->image.name);
     else if (cannot_note_version(o))
         set_condition(c, false, "Outdated",
-                      "the source has a new version, which cannot be noted: %s",
+                      "the source has a new version, which cannot be recorded: %s",
                       o->poll.problem);
     else if (is_overdue(o))
-        set_condition(
-            c, false, "PollFailed", "%s",
-            o->poll.problem[0]
-                ? o->poll.problem
-                : "the source was due to be read an hour ago or more, and there is no answer: "
-                  "look at the Import dataimportcron-UID and at the node agents");
+        set_condition(c, false, "PollFailed", "%s",
+                      o->poll.problem[0]
+                          ? o->poll.problem
+                          : "polling the source is overdue by an hour or more; check the "
+                            "Import dataimportcron-UID and the node agents");
     else if (o->datasource.refusal && o->datasource.state != DC_IC_UNMANAGED && !is_current(o))
         set_condition(c, false, "Outdated", "DataSource %s cannot be pointed at %s: %s",
                       datasource, o->image.name, o->datasource.refusal);
     else if (o->datasource.state == DC_IC_UNMANAGED)
         set_condition(c, true, "UpToDate",
-                      "%s is the latest version; DataSource %s does not follow, because it has "
+                      "%s is the latest version; DataSource %s is not updated, because it has "
                       "no label cdi.kubevirt.io/dataImportCron",
                       o->image.name, datasource);
     else

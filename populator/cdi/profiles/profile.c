@@ -194,7 +194,7 @@ static void list_ignored(const json_t *profile, const json_t *config, bool snaps
                        "the driver has no VolumeSnapshotClass of that name");
     if (!snapshots && dc_json_text_is(profile, "spec.dataImportCronSourceFormat", "snapshot"))
         dc_ignored_add(ret, "spec.", "dataImportCronSourceFormat",
-                       "there is no VolumeSnapshotClass for this storage class");
+                       "there is no VolumeSnapshotClass for this StorageClass");
     if (least && least[0] && !dc_parse_quantity(least, &bytes))
         dc_ignored_add(ret, "the annotation ", DC_CDI_NOTE_LEAST,
                        "expected a quantity such as 4Gi");
