@@ -28,6 +28,6 @@ int main(int argc, char **argv)
     };
 
     claims.shared_caches = &cache.shared;
-    return dc_run_controllers("fills claims from Imports, Clones and Uploads", controllers,
+    return dc_run_controllers("populates PVCs from Imports, Clones and Uploads", controllers,
                               argc, argv);
 }
