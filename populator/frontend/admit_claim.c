@@ -167,10 +167,9 @@ static json_t *describe_refusal(const json_t *claim, enum target target)
     const char *source = note(claim, NOTE_SOURCE);
 
     if (target == REFUSED)
-        return json_sprintf(
-            "claim %s takes no upload, and cannot any more: only a claim that was "
-            "created for one does. Delete it, and let virtctl create it",
-            dc_json_text_or_empty(claim, "metadata.name"));
+        return json_sprintf("PVC %s does not accept uploads, because it was not created for "
+                            "one. Delete it, and let virtctl create it",
+                            dc_json_text_or_empty(claim, "metadata.name"));
     if (!is_source_known(source))
         return json_sprintf("annotation " NOTE_SOURCE
                             ": %s is not supported; expected http, s3, "
@@ -307,7 +306,7 @@ static bool add_profile(json_t *response, const json_t *claim, struct reader *r)
     if (r->err.kind != DC_OK)
         return add_warning(response, r->err.msg);
     if (!defaults.storage.class)
-        return add_warning(response, "the claim has no storage class that exists");
+        return add_warning(response, "the PVC has no existing StorageClass");
     dc_autojson json_t *wanted = dc_dv_storage_spec_make(dv, &defaults);
     return wanted && add_storage(response, claim, wanted);
 }

@@ -178,7 +178,8 @@ static json_t *post_review(struct dc_gw_api_client *r, enum dc_kube_kind kind, j
     await_answer(&a);
     if (!a.body) {
         (void)dc_fail(err, DC_UNAVAILABLE, 0, "%s",
-                      a.err.msg[0] ? a.err.msg : "the API server answered nothing readable");
+                      a.err.msg[0] ? a.err.msg
+                                   : "the response of the API server cannot be parsed");
     }
     return a.body;
 }
@@ -295,7 +296,8 @@ int dc_gw_read_cluster_object(void *client, enum dc_kube_kind kind, const char *
     dc_autojson json_t *body = a.body;
     if (!body && a.answer != DC_KUBE_NOT_FOUND)
         return dc_fail(err, DC_UNAVAILABLE, 0, "%s",
-                       a.err.msg[0] ? a.err.msg : "the API server answered nothing readable");
+                       a.err.msg[0] ? a.err.msg
+                                    : "the response of the API server cannot be parsed");
     *ret = json_incref(name ? body : json_object_get(body, "items"));
     return 0;
 }

@@ -133,7 +133,7 @@ static void reply_token(struct dc_gw_request *r, json_t *request, const char *cl
     struct dc_err err = {0};
 
     if (dc_gw_claim_token_make(dc_gw_server_of(r)->config->tls_dir, claim, &token, &err) != 0) {
-        dc_log_err(DC_LOG_ERROR, "gateway", "no token can be made", &err, NULL);
+        dc_log_err(DC_LOG_ERROR, "gateway", "cannot issue a token", &err, NULL);
         reply_status(r, 500, "InternalError", err.msg);
         return;
     }
@@ -156,7 +156,7 @@ static void create_token(struct dc_gw_request *r, const char *ns)
     const char *name = dc_json_text_or_empty(request, "spec.pvcName");
     dc_autofree char *claim = dc_asprintf("%s/%s", ns, name);
     if (!claim || !dc_gw_is_name(name, strlen(name))) {
-        reply_status(r, 422, "Invalid", "spec.pvcName: expected the name of a claim");
+        reply_status(r, 422, "Invalid", "spec.pvcName: expected the name of a PVC");
         return;
     }
     dc_log(DC_LOG_INFO, "gateway", "a token for uploads was requested", {"claim", claim},

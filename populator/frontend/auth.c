@@ -69,8 +69,10 @@ static int take_upload(struct dc_gw_request *r, const json_t *pvc, const char *c
                        struct dc_err *err)
 {
     if (!dc_takes_upload(pvc))
-        return dc_fail(err, DC_NOT_FOUND, 0,
-                       "claim %s takes no upload: its dataSourceRef names no Upload", claim);
+        return dc_fail(
+            err, DC_NOT_FOUND, 0,
+            "PVC %s does not accept uploads: its dataSourceRef does not reference an Upload",
+            claim);
     /* Both are names of the API server: at most 63 and 253 bytes. */
     (void)snprintf(r->upload, sizeof r->upload, "%.*s/%s", (int)strcspn(claim, "/"), claim,
                    dc_claim_source_name(pvc));
@@ -104,7 +106,7 @@ static int check_content(const json_t *pvc, const char *claim, struct dc_err *er
         return 0;
     write_html(content, CONTENT_MAX, &shown);
     return dc_fail(err, DC_BAD_INPUT, 0,
-                   "claim %s takes no upload: its annotation " DC_NOTE_CDI_CONTENT
+                   "PVC %s does not accept uploads: its annotation " DC_NOTE_CDI_CONTENT
                    " is %.*s; expected kubevirt or archive",
                    claim, (int)shown.len, shown.data ? shown.data : "");
 }
@@ -122,9 +124,9 @@ static int use_claim_token(struct dc_gw_request *r, const json_t *claims, struct
                        "the token has expired: create another UploadTokenRequest");
     *ret_status = UNAVAILABLE;
     if (!dc_gw_server_of(r)->api_client)
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "tokens for claims need the API server, and decant-gateway runs with "
-                       "--no-reviews");
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "tokens for PVCs need the API server, and decant-gateway runs with --no-reviews");
     if (dc_gw_object_get(dc_gw_server_of(r)->api_client, DC_KUBE_PVC, claim, &pvc, err) !=
         DC_KUBE_DONE)
         return -1;
@@ -132,7 +134,7 @@ static int use_claim_token(struct dc_gw_request *r, const json_t *claims, struct
         return -1;
     if (dc_json_text_is(pvc, "status.phase", "Bound"))
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "claim %s is filled already; a claim takes one upload", claim);
+                       "PVC %s is already populated; a PVC accepts only one upload", claim);
     *ret_status = BAD_REQUEST;
     return check_content(pvc, claim, err);
 }
@@ -181,8 +183,8 @@ static int check_pass(struct dc_gw_request *r, const char *pass, struct dc_err *
     }
     if (dc_clock_wall_ms() > dc_json_int(claims, "expires") * 1000 + LEEWAY_MS)
         return dc_fail(err, DC_DENIED, 0,
-                       "the token has expired: read the Secret again that status.tokenSecret "
-                       "of the Upload names; it is renewed while the claim waits");
+                       "the token has expired: read the renewed one from the Secret in the "
+                       "Upload's status.tokenSecret");
     if (!r->upload[0])
         memcpy(r->upload, upload, sizeof r->upload);
     if (strcmp(r->upload, upload) != 0)
@@ -196,21 +198,20 @@ static int check_person(struct dc_gw_request *r, const char *token, struct dc_er
 {
     if (!dc_gw_server_of(r)->api_client) {
         *ret_status = 401;
-        return dc_fail(
-            err, DC_DENIED, 0,
-            "the token was not issued by the controller: use the one in the Secret that "
-            "status.tokenSecret of the Upload names");
+        return dc_fail(err, DC_DENIED, 0,
+                       "the token was not issued by the controller: use the one from the "
+                       "Secret in the Upload's status.tokenSecret");
     }
     /* Clients of CDI's upload proxy know no other tokens, and fetch another one after a 401. */
     if (!r->upload[0] && r->protocol == DC_GW_VIRTCTL)
         return dc_fail(err, DC_DENIED, 0,
-                       "the token is not valid: create another UploadTokenRequest, or name the "
-                       "Upload with ?upload=NAMESPACE/NAME");
+                       "the token is not valid: create another UploadTokenRequest, or specify "
+                       "the Upload with ?upload=NAMESPACE/NAME");
     if (!r->upload[0]) {
         *ret_status = 400;
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "which upload? Add ?upload=NAMESPACE/NAME, or use /v1/upload/NAMESPACE/"
-                       "NAME");
+                       "no Upload is specified. Add ?upload=NAMESPACE/NAME, or use "
+                       "/v1/upload/NAMESPACE/NAME");
     }
     switch (dc_gw_review(dc_gw_server_of(r)->api_client, token, r->upload, err)) {
     case DC_GW_REVIEW_YES:
@@ -234,10 +235,10 @@ int dc_gw_authorize(struct dc_gw_request *r, struct dc_err *err, int *ret_status
 
     *ret_status = 401;
     if (!header)
-        return dc_fail(err, DC_DENIED, 0,
-                       "no token: send \"Authorization: Bearer TOKEN\" with that of the Secret "
-                       "that status.tokenSecret of the Upload names, or with your own for the "
-                       "cluster");
+        return dc_fail(
+            err, DC_DENIED, 0,
+            "no token: send \"Authorization: Bearer TOKEN\" with the token from the Secret in "
+            "the Upload's status.tokenSecret, or with your Kubernetes token");
     if (strncasecmp(header, BEARER, strlen(BEARER)) != 0) {
         *ret_status = r->protocol == DC_GW_VIRTCTL ? 400 : 401;
         return dc_fail(err, DC_DENIED, 0, "Authorization: expected \"Bearer TOKEN\"");

@@ -121,7 +121,7 @@ int dc_gw_front_proxy_user(const json_t *config, X509 *cert, const struct mg_hea
     dc_autojson json_t *names = collect_values(config, "requestheader-username-headers", &h);
     dc_autojson json_t *uids = collect_values(config, "requestheader-uid-headers", &h);
     if (json_array_size(names) == 0)
-        return dc_fail(err, DC_DENIED, 0, "the request names no user");
+        return dc_fail(err, DC_DENIED, 0, "the request specifies no user");
     *ret = json_pack("{sO sO* so so}", "username", json_array_get(names, 0), "uid",
                      json_array_get(uids, 0), "groups",
                      collect_values(config, "requestheader-group-headers", &h), "extra",

@@ -71,7 +71,7 @@ static struct dc_opt *add_connections(struct dc_opt *o, struct settings *s)
         .value = &s->gw.workers,
         .arg = "HOST:PORT",
         .help = "Address of the worker pods: the name of their headless Service. Without it, "
-                "uploads to volumes that are filled by worker pods fail. Default: none."};
+                "uploads to volumes that are populated by worker pods fail. Default: none."};
     return o;
 }
 

@@ -77,8 +77,8 @@ static void take_query(struct dc_gw_request *r)
 static void reply_unknown_path(struct dc_gw_request *r)
 {
     dc_gw_reply(r, 404, "NotFound", NULL,
-                "there is nothing at this path; status.url of an Upload is the right one: "
-                "/v1/upload/NAMESPACE/NAME; and those of a VolumeExport are in status.links");
+                "there is nothing at this path; use status.url of an Upload "
+                "(/v1/upload/NAMESPACE/NAME), or status.links of a VolumeExport");
 }
 
 static bool is_authorized(struct dc_gw_request *r)
