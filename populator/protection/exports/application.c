@@ -88,7 +88,7 @@ static void keep_object(struct dc_ex_application *a, json_t *definition)
         (void)dc_buf_add(&a->documents, text.data, text.len);
     else
         leave_out(a, dc_json_text_or_empty(object, "kind"), dc_name(object),
-                  "with it, the manifests would have more than 960 KiB");
+                  "with it, the manifests would exceed 960 KiB");
 }
 
 /* Why it is not even read; NULL: it is. */
@@ -101,7 +101,7 @@ static const char *find_objection(const json_t *export, const struct part *part,
     if (is_secret && dc_json_text_is(to, "encryption.secretRef", name))
         return "it is the key of this backup";
     if (is_secret && dc_json_text_is(to, "s3.secretRef", name))
-        return "it is the login of the bucket, which a recovery needs first";
+        return "it contains the credentials for the bucket, which a recovery needs first";
     if (part->kind == DC_KUBE_CONFIGMAP && dc_json_text_is(to, "s3.certConfigMap", name))
         return "it has the CA of the bucket, which a recovery needs first";
     if (is_secret && !dc_json_str(to, "encryption.secretRef"))
@@ -147,7 +147,7 @@ static int begin_gathering(struct dc_view *v, const json_t *export, struct dc_ex
     else if (workload)
         leave_out(a, "Service", NULL, NOT_INCLUDED);
     if (json_array_size(a->wanted) == DC_WS_REFERENCES)
-        leave_out(a, "Further reference", NULL, "only the first 256 are looked at");
+        leave_out(a, "Further reference", NULL, "only the first 256 are considered");
     keep_schedule(v, export, a);
     return 0;
 }
@@ -174,7 +174,7 @@ static void note_services(const struct dc_answer *answer, const json_t *export,
             leave_out(a, "Service", dc_name(service),
                       "it selects a label that the workload's template lacks");
     if (next[0] && ++a->pages == PAGES_MAX)
-        leave_out(a, "Further Service", NULL, "only the first 10,000 are looked at");
+        leave_out(a, "Further Service", NULL, "only the first 10,000 are considered");
     else if (next[0])
         a->documents.failed |= !(a->page = strdup(next));
 }
@@ -339,6 +339,6 @@ void dc_ex_report_application(const json_t *export, const json_t *child, struct 
         out->incomplete |= json_object_set(out->status, "objectsLeftOut", now) != 0;
     if (unexpected && dc_json_at(export, "spec.include") && !json_equal(before, now))
         dc_add_event(out, DC_KUBE_WARNING, "ObjectsLeftOut",
-                     "backup %s lacks %s. status.objectsLeftOut names all that it lacks",
+                     "backup %s lacks %s. See status.objectsLeftOut for the full list",
                      dc_ex_source_name(child), unexpected);
 }

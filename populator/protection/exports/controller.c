@@ -126,8 +126,8 @@ static const struct dc_metric lost = {
 };
 static const struct dc_metric unreadable = {
     .name = "decant_backup_unreadable",
-    .help =
-        "Backups of a VolumeExport that its key or login does not open, unless acknowledged.",
+    .help = "Backups of a VolumeExport that cannot be read with its key or credentials, unless "
+            "acknowledged.",
     .kind = DC_METRIC_GAUGE,
     .labels = {"namespace", "name"},
     .series_max = SCHEDULES_MAX,

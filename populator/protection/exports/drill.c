@@ -171,7 +171,7 @@ static void record_verdict(struct dc_ex_drill *d, enum dc_ex_verdict verdict, co
 static void pass_backup(struct dc_ex_drill *d, struct dc_outcome *out)
 {
     dc_add_event(out, DC_KUBE_NORMAL, "BackupRestored",
-                 "a drill has restored backup %s, and all its volumes have their checksums",
+                 "a drill has restored backup %s, and all its volumes match their checksums",
                  get_backup(d));
     if (dc_json_int(d->status, "running.older") == 0)
         d->restored_s = dc_ex_now(d->view);
@@ -230,7 +230,7 @@ static const char *find_hindrance(const struct dc_ex_drill *d)
     if (d->memory->failure.reason[0])
         return d->memory->failure.text;
     if (get_running(d) && is_backup_stuck(d))
-        return "a backup cannot copy its volumes, and goes first";
+        return "it was stopped to make room for a backup that cannot copy its volumes";
     return d->volume.state == DC_EX_DRILL_HINDERED ? d->volume.why : "";
 }
 
@@ -246,9 +246,9 @@ static void time_out(struct dc_ex_drill *d, struct dc_outcome *out)
         why = dc_json_text_or_empty(told, "message");
     if (!why[0])
         why = d->leftovers.remain
-                  ? "the claim of an earlier drill is not deleted; a pod may use it"
+                  ? "the PVC of an earlier drill has not been deleted; a pod may be using it"
                   : "raise it if the volumes need longer";
-    (void)snprintf(text, sizeof text, "spec.drill.timeoutSeconds is over: %s", why);
+    (void)snprintf(text, sizeof text, "spec.drill.timeoutSeconds has elapsed: %s", why);
     give_up(d, text, out);
 }
 
@@ -407,7 +407,7 @@ static const char *describe_problem(const struct dc_ex_drill *d, const json_t *s
         return "DrillOverdue";
     }
     if (hindrance[0]) {
-        (void)snprintf(ret, MESSAGE_SIZE, "the drill waits: %s", hindrance);
+        (void)snprintf(ret, MESSAGE_SIZE, "the drill is waiting: %s", hindrance);
         return "DrillWaiting";
     }
     (void)snprintf(ret, MESSAGE_SIZE, "%s", failure);
@@ -420,7 +420,7 @@ static const char *describe_course(const struct dc_ex_drill *d, char ret[MESSAGE
 
     dc_clock_rfc3339(d->restored_s * 1000, false, time);
     if (get_running(d)) {
-        (void)snprintf(ret, MESSAGE_SIZE, "backup %.253s is being restored into claim %s",
+        (void)snprintf(ret, MESSAGE_SIZE, "backup %.253s is being restored into PVC %s",
                        get_backup(d), d->name);
         return "Restoring";
     }

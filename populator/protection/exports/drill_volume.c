@@ -184,13 +184,13 @@ void dc_ex_drill_observe_volume(struct dc_view *v, const json_t *export, const c
     if ((import && !is_as_made(export, import, volume)) ||
         (claim && !is_claim_of(claim, import))) {
         (void)snprintf(ret->why, sizeof ret->why,
-                       "somebody has changed, replaced or deleted the Import or the claim %s",
+                       "somebody has changed, replaced or deleted the Import or the PVC %s",
                        name);
     } else if (!claim) {
         ret->state = DC_EX_DRILL_ABSENT;
     } else if (dc_claim_data_see(v, claim) == DC_DATA_MISSING) {
         (void)snprintf(ret->why, sizeof ret->why,
-                       "Kubernetes has bound claim %s to a volume that existed before", name);
+                       "Kubernetes has bound PVC %s to a volume that existed before", name);
     } else if (dc_claim_data_see(v, claim) == DC_DATA_THERE) {
         ret->state = DC_EX_DRILL_FILLED;
     } else {
@@ -208,11 +208,11 @@ static bool may_hold_other_data(struct dc_view *v, const json_t *claim,
     const enum dc_claim_data data = dc_claim_data_see(v, claim);
 
     if (volume && data == DC_DATA_MISSING)
-        (void)snprintf(ret->why, sizeof ret->why,
-                       "claim %.95s is bound to PersistentVolume %.120s, which Decant did not "
-                       "fill. If it is needed, set its reclaim policy to Retain; then delete "
-                       "the claim",
-                       dc_name(claim), volume);
+        (void)snprintf(
+            ret->why, sizeof ret->why,
+            "PVC %.95s is bound to PersistentVolume %.120s, which Decant did not populate. If "
+            "it is needed, set its reclaim policy to Retain; then delete the PVC",
+            dc_name(claim), volume);
     return volume && data != DC_DATA_THERE;
 }
 

@@ -569,7 +569,7 @@ char *dc_ex_manifests_make_with(const json_t *export, const struct dc_buf *objec
         DC_EX_MANIFESTS_MAX - DC_MIN(text.len + DC_EX_CHECKSUM_LINE_SIZE, DC_EX_MANIFESTS_MAX);
     if (text.failed || !add_documents(&documents, objects, all)) {
         (void)dc_fail(err, DC_UNSUPPORTED, 0,
-                      "the manifests of this workload have more than 960 KiB; take several "
+                      "the manifests of this workload exceed 960 KiB; take several "
                       "WorkloadSnapshots with fewer volumes");
         return NULL;
     }

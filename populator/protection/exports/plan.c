@@ -74,19 +74,20 @@ static void copy_snapshot(const struct dc_ex_observed *o, struct dc_ex_plan *p)
         return;
     if (o->copy_has_failed)
         dc_ex_plan_report(p, DC_EX_PENDING, "CopyFailed",
-                          "claim %s cannot get the data of %s: %s", o->claim, o->snapshot,
+                          "PVC %s cannot be populated from %s: %s", o->claim, o->snapshot,
                           o->copy_trouble);
     else if (o->copy_is_late)
-        dc_ex_plan_report(p, DC_EX_PENDING, "CopyStalled",
-                          "claim %s has waited for the data of %s for hours: "
-                          "kubectl describe pvc %s says why",
-                          o->claim, o->snapshot, o->claim);
+        dc_ex_plan_report(
+            p, DC_EX_PENDING, "CopyStalled",
+            "PVC %s has waited for the data of %s for hours: see kubectl describe pvc %s",
+            o->claim, o->snapshot, o->claim);
     else if (o->copy_trouble[0])
-        dc_ex_plan_report(p, DC_EX_PENDING, "Copying", "claim %s waits for the data of %s: %s",
-                          o->claim, o->snapshot, o->copy_trouble);
+        dc_ex_plan_report(p, DC_EX_PENDING, "Copying",
+                          "PVC %s is waiting for the data of %s: %s", o->claim, o->snapshot,
+                          o->copy_trouble);
     else
         dc_ex_plan_report(p, DC_EX_PENDING, "Copying",
-                          "claim %s gets the data of %s; it is deleted with the export",
+                          "PVC %s is being populated from %s; it is deleted with the export",
                           o->claim, o->snapshot);
     p->wake_s = o->now_s + COPY_S;
     if (!o->exists)
@@ -99,16 +100,16 @@ bool dc_ex_waits_for_claim(const struct dc_ex_observed *o, struct dc_ex_plan *p)
         copy_snapshot(o, p);
     else if (!o->exists)
         dc_ex_plan_report(p, DC_EX_PENDING, "SourceNotFound",
-                          "waiting for claim %s, which does not exist", o->claim);
+                          "waiting for PVC %s, which does not exist", o->claim);
     else if (!o->bound)
-        dc_ex_plan_report(p, DC_EX_PENDING, "SourceNotBound",
-                          "waiting for claim %s to be bound", o->claim);
+        dc_ex_plan_report(p, DC_EX_PENDING, "SourceNotBound", "waiting for PVC %s to be bound",
+                          o->claim);
     else if (o->unsupported[0])
-        dc_ex_plan_report(p, DC_EX_PENDING, "Unsupported", "claim %s cannot be exported: %s",
+        dc_ex_plan_report(p, DC_EX_PENDING, "Unsupported", "PVC %s cannot be exported: %s",
                           o->claim, o->unsupported);
     else if (o->user[0])
         dc_ex_plan_report(p, DC_EX_PENDING, "SourceInUse",
-                          "waiting until no pod uses claim %s: pod %s may write it", o->claim,
+                          "waiting until no pod uses PVC %s: pod %s may write to it", o->claim,
                           o->user);
     else
         return false;
@@ -125,7 +126,7 @@ static void choose_agent(const struct dc_ex_observed *o, struct dc_ex_plan *p)
     if (!o->choice[0]) {
         dc_ex_plan_report(p, DC_EX_PENDING, "NoAgent",
                           "no decant-node agent is ready on a node that reaches the volume of "
-                          "claim %s: check %s",
+                          "PVC %s: check %s",
                           o->claim, o->agents);
         return;
     }
@@ -194,7 +195,7 @@ static bool run_worker(const struct dc_ex_observed *o, int64_t poll_s, struct dc
     } else if (w->going) {
         if (!dc_ex_waits_for_retry(o, p))
             dc_ex_plan_report(p, DC_EX_PENDING, "Starting",
-                              "waiting for the last worker pod to end");
+                              "waiting for the previous worker pod to terminate");
     } else if (w->generation != generation || w->outdated || w->state == DC_WORKER_ENDED) {
         (void)dc_ex_waits_for_retry(o, p); /* the status goes on saying why */
         p->action = DC_EX_REPLACE_POD;

@@ -62,7 +62,7 @@ static bool waits_for_destination(const struct dc_ex_observed *o, const struct d
         dc_ex_plan_report(plan, DC_EX_PENDING, o->failure, "%s", o->failure_text);
     else
         dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
-                          "the folder is being reserved in the bucket");
+                          "the prefix is being reserved in the bucket");
     plan->action = DC_EX_RESERVE_FOLDER;
     return true;
 }
@@ -100,8 +100,8 @@ static void plan_end(const struct dc_ex_observed *o, const struct dc_ex_pushing 
     if (p->missing)
         dc_ex_plan_report(
             plan, DC_EX_SUCCEEDED, "Pushed",
-            "the backup is partial: the WorkloadSnapshot lacks claim %s, and all in "
-            "status.push.missingVolumes. The other volumes and their manifests are stored",
+            "the backup is partial: the WorkloadSnapshot lacks PVC %s (see "
+            "status.push.missingVolumes). The other volumes and their manifests are stored",
             p->missing);
     else
         dc_ex_plan_report(
@@ -470,16 +470,17 @@ static void refuse_folder(const struct dc_view *v, const json_t *export, const c
     char why[DC_EX_TEXT_SIZE / 2], text[DC_EX_TEXT_SIZE];
 
     if (dc_backup_is_manifests(obstacle))
-        (void)snprintf(why, sizeof why, "has a complete backup, which is never written again");
+        (void)snprintf(why, sizeof why,
+                       "already contains a complete backup, which is never overwritten");
     else if (obstacle[0])
-        (void)snprintf(why, sizeof why, "has the object %.200s of another writer", obstacle);
+        (void)snprintf(why, sizeof why, "contains the object %.200s from another writer",
+                       obstacle);
     else
         (void)snprintf(why, sizeof why, "belongs to another %.200s", owner_name);
-    (void)snprintf(
-        text, sizeof text,
-        "the folder in the bucket %s. Create a VolumeExport with another url; or, if "
-        "nobody needs or writes that folder, delete all its objects%s",
-        why, dc_ex_locked_until(export) > 0 ? " with their versions" : "");
+    (void)snprintf(text, sizeof text,
+                   "the prefix in the bucket %s. Create a VolumeExport with another url; or, "
+                   "if nobody uses that prefix, delete all its objects%s",
+                   why, dc_ex_locked_until(export) > 0 ? " with their versions" : "");
     dc_ex_note_failure(failure, v, DC_EX_FOLDER_TAKEN, text);
 }
 
@@ -503,7 +504,7 @@ static void note_reservation(struct dc_view *v, const json_t *export, struct sta
     else if (is_own && dc_backup_is_manifests(is->obstacle))
         dc_ex_note_failure(failure, v, DC_EX_FOLDER_TAKEN,
                            "the bucket already has a complete backup of this snapshot, which "
-                           "is never written again");
+                           "is never overwritten");
     else
         refuse_folder(v, export, is->owner_name, is->obstacle, failure);
 }

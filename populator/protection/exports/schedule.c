@@ -77,14 +77,13 @@ static void describe_lateness(const struct dc_ex_scheduled *o, struct dc_ex_sche
     if (o->child == DC_EX_CHILD_NONE)
         report(p, false, "Overdue",
                "a complete backup was due by %s, and the schedule has taken no snapshot for "
-               "it: kubectl describe wsnap says why",
+               "it: see kubectl describe wsnap",
                deadline);
     else
-        report(
-            p, false, "Overdue",
-            "a complete backup was due by %s, and snapshot %s is still being stored: kubectl "
-            "get vex shows how far it is",
-            deadline, o->storing);
+        report(p, false, "Overdue",
+               "a complete backup was due by %s, and snapshot %s is still being stored: "
+               "kubectl get vex shows the progress",
+               deadline, o->storing);
 }
 
 static void describe_lock(const struct dc_ex_scheduled *o, struct dc_ex_schedule_plan *p)
@@ -105,15 +104,14 @@ static void describe(const struct dc_ex_scheduled *o, bool failed,
         report(p, false, o->failure, "%s", o->failure_text);
     else if (o->child == DC_EX_CHILD_REFUSED)
         report(p, false, DC_EX_FOLDER_TAKEN,
-               "snapshot %s is left out, and the next one is tried: %s", o->storing,
-               o->message);
+               "snapshot %s is skipped, and the next one is tried: %s", o->storing, o->message);
     else if (o->child == DC_EX_CHILD_FAILS || o->child == DC_EX_CHILD_ORPHANED)
         report(p, false, "Waiting", "snapshot %s is not stored yet: %s", o->storing,
                o->message);
     else if (o->missing[0] && !o->problem[0])
         report(p, false, "Incomplete",
-               "the latest backup, %s, lacks claim %s: status.excludedVolumes of that "
-               "WorkloadSnapshot says what to do. Earlier backups with the claim stay",
+               "the latest backup, %s, lacks PVC %s: see status.excludedVolumes of that "
+               "WorkloadSnapshot. Earlier backups with the PVC are kept",
                o->last, o->missing);
     else if (o->problem[0])
         report(p, false, o->problem, "%s", o->problem_text);
@@ -336,8 +334,8 @@ static void observe_bucket(struct dc_view *v, const json_t *export, const json_t
         set_problem(o, text, "LockNotExtended", "%s", s->renewal.problem);
     else if (living)
         set_problem(o, text, "OwnerExists",
-                    "spec.adoptFrom names the VolumeExport %.64s, which exists in this "
-                    "cluster; delete that one, or take it out of the list",
+                    "spec.adoptFrom lists the VolumeExport %.64s, which still exists in this "
+                    "cluster; delete that one, or remove it from the list",
                     living);
     else if (s->sync.failure.reason[0] && needs_sync(export))
         set_problem(o, text, s->sync.failure.reason, "%s", s->sync.failure.text);
@@ -350,7 +348,7 @@ static void observe_bucket(struct dc_view *v, const json_t *export, const json_t
                     lost);
     else if (dc_json_str(last, "damage"))
         set_problem(o, text, "Damaged",
-                    "the latest backup is damaged; the next one is stored as a whole");
+                    "the latest backup is damaged; the next one is a full backup");
 }
 
 /* The claims of a workload have to get one backup, which has to stay while they read it. */
@@ -363,7 +361,7 @@ static bool observe_recovery(struct dc_view *v, const json_t *export,
     if (claim && o->next[0] && !o->storing[0]) {
         set_problem(
             o, text, "Recovering",
-            "nothing is stored or deleted while claim %s waits for a backup of this schedule",
+            "nothing is stored or deleted while PVC %s waits for a backup of this schedule",
             dc_name(claim));
         o->next = "";
     }

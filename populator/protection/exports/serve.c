@@ -52,8 +52,7 @@ static bool waits_for_token(const struct dc_ex_observed *o, const struct dc_ex_s
     }
     if (s->token == DC_EX_TOKEN_EMPTY)
         dc_ex_plan_report(p, DC_EX_PENDING, "TokenEmpty",
-                          "Secret %s needs the key token, with a text that is not empty",
-                          s->secret);
+                          "Secret %s needs the key token, with a non-empty value", s->secret);
     else
         dc_ex_plan_report(p, DC_EX_PENDING, "TokenNotFound",
                           "waiting for Secret %s, which does not exist", s->secret);

@@ -105,11 +105,11 @@ static bool observe_snapshot(const struct dc_ex_export *x, struct dc_ex_volume *
     volume->copy.size = dc_json_at(snapshot, "status.restoreSize");
     volume->copy.claim = dc_view_get(x->view, DC_KUBE_PVC, dc_namespace(snapshot), claim);
     return volume->copy.claim ||
-           note_obstacle(volume, "Unsupported",
-                         "claim %.253s, of which the snapshot was taken, does not exist any "
-                         "more and cannot say what the volume is like: create a claim from the "
-                         "snapshot, and export that",
-                         claim);
+           note_obstacle(
+               volume, "Unsupported",
+               "PVC %.253s, from which the snapshot was taken, has been deleted, so the "
+               "volume's settings are unknown: create a PVC from the snapshot, and export that",
+               claim);
 }
 
 void dc_ex_observe_copy(const struct dc_ex_export *x, struct dc_ex_volume *volume)

@@ -38,8 +38,8 @@ static json_t *describe_content(const json_t *export, const struct dc_ex_volume 
     if (!c->known && !dc_json_text_is(volume->claim, "spec.volumeMode", "Block"))
         return json_pack(
             "{ss ss}", "name", volume->name, "leftOut",
-            "not known: the node agent is of an older version, which takes nothing but "
-            "disk.img if the volume has that file; export it again after the upgrade");
+            "not known: the node agent is an older version, which exports only disk.img if the "
+            "volume has that file; export it again after the upgrade");
     if (c->has_disk_file && (!dc_json_put(exact, "file", make_stat(&c->file)) ||
                              !dc_json_put(exact, "directory", make_stat(&c->directory))))
         return NULL;

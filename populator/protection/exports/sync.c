@@ -253,7 +253,7 @@ static void note_lock(const struct dc_view *v, struct dc_ex_sync *y, struct dc_o
     if (y->locked_until_s != until_s || strcmp(y->locked, b->name) != 0)
         dc_add_event(
             out, DC_KUBE_NORMAL, "BackupLocked",
-            "the folder %s is outdated, but locked in the bucket until %s; it is deleted then",
+            "the backup %s is outdated, but locked in the bucket until %s; it is deleted then",
             b->name, until);
     (void)dc_visible_copy(b->name, y->locked, sizeof y->locked);
     y->locked_until_s = until_s;
@@ -266,16 +266,17 @@ static void note_owners(const json_t *export, const struct dc_ex_sync *y,
     const Decant__V1alpha1__SyncBackupsResponse *a = y->answer;
 
     if (a->n_disowned > 0)
-        dc_add_event(
-            out, DC_KUBE_WARNING, "NotDeleted",
-            "the folder %.253s is left alone, as %.200s; delete it yourself if nobody needs it",
-            a->disowned[0]->name, a->disowned[0]->outdated);
+        dc_add_event(out, DC_KUBE_WARNING, "NotDeleted",
+                     "the prefix %.253s is left alone, because %.200s; delete it yourself if "
+                     "nobody needs it",
+                     a->disowned[0]->name, a->disowned[0]->outdated);
     if (!wants_adoption(export) || !json_object_get(y->answered, "adopted"))
         return;
     if (a->adopted > 0)
-        dc_add_event(out, DC_KUBE_NORMAL, "Adopted",
-                     "%u earlier backups are adopted, and are kept or deleted like its own",
-                     a->adopted);
+        dc_add_event(
+            out, DC_KUBE_NORMAL, "Adopted",
+            "%u earlier backups are adopted, and are kept or deleted like this export's own",
+            a->adopted);
     else
         dc_add_event(
             out, DC_KUBE_WARNING, "NothingAdopted",

@@ -171,18 +171,18 @@ static const char *describe_harm(const json_t *export, const json_t *status,
     if (dc_ex_count_harmed(export, status, DC_EX_HARM_KEY, &name) > 0) {
         (void)snprintf(
             ret, TEXT_SIZE,
-            "backup %.253s has the key %.12s, which the Secret of spec.destination.encryption "
-            "lacks. Add that identity to the Secret; or, to let retention delete its backups, "
-            "add the key's name to spec.drill.acknowledgedDamage",
+            "backup %.253s is encrypted with the key %.12s, which the Secret of "
+            "spec.destination.encryption lacks. Add that identity to the Secret; or, to let "
+            "retention delete its backups, add the key's name to spec.drill.acknowledgedDamage",
             name, dc_json_text_or_empty(dc_json_find(list, "name", name), "key"));
         return "KeyMissing";
     }
     if (dc_ex_count_harmed(export, status, DC_EX_HARM_LOSS, &name) > 0) {
-        (void)snprintf(ret, TEXT_SIZE,
-                       "backup %.253s is gone from the bucket, like all in status.lost. Look "
-                       "for a lifecycle rule or another writer; then add the names to "
-                       "spec.drill.acknowledgedDamage",
-                       name);
+        (void)snprintf(
+            ret, TEXT_SIZE,
+            "backup %.253s is gone from the bucket (see status.lost). Look for a lifecycle "
+            "rule or another writer; then add the names to spec.drill.acknowledgedDamage",
+            name);
         return "BackupLost";
     }
     if (dc_ex_count_harmed(export, status, DC_EX_HARM_DAMAGE, &name) > 0) {
@@ -193,7 +193,7 @@ static const char *describe_harm(const json_t *export, const json_t *status,
     if (dc_ex_count_harmed(export, status, DC_EX_HARM_REFUSAL, &name) == 0)
         return NULL;
     (void)snprintf(ret, TEXT_SIZE,
-                   "the store refuses to hand out backup %.253s; decant backups list says why",
+                   "the store denies access to backup %.253s; decant backups list shows why",
                    name);
     return "BackupUnreadable";
 }
@@ -207,7 +207,7 @@ static void report_harm(const struct dc_view *v, const json_t *export,
                         const struct dc_ex_sync *y, struct dc_outcome *out)
 {
     const json_t *before = find_condition(export, "Intact");
-    char text[TEXT_SIZE] = "the bucket has all objects of the backups that are kept";
+    char text[TEXT_SIZE] = "the bucket contains all objects of the backups that are kept";
     const char *reason = describe_harm(export, out->status, text);
 
     if (reason && !dc_json_text_is(before, "message", text))
@@ -232,7 +232,7 @@ static const char *describe_hold(const json_t *list, const char *name, char ret[
 
     if (!entry) {
         (void)snprintf(ret, TEXT_SIZE,
-                       "spec.holds names %.253s, which is not in status.snapshots; correct the "
+                       "spec.holds lists %.253s, which is not in status.snapshots; correct the "
                        "name, or remove it",
                        name);
         return "BackupNotFound";
@@ -240,16 +240,16 @@ static const char *describe_hold(const json_t *list, const char *name, char ret[
     if (dc_json_text_is(entry, "hold", "Incomplete")) {
         (void)snprintf(
             ret, TEXT_SIZE,
-            "objects of backup %.253s were deleted; hold another backup. In a bucket "
-            "with versions, decant backups may still find it with --oldest-versions",
+            "objects of backup %.253s were deleted; hold another backup. In a bucket with "
+            "versioning, decant backups may still find it with --oldest-versions",
             name);
         return "BackupIncomplete";
     }
     if (dc_json_text_is(entry, "hold", "Marked"))
         return NULL;
     (void)snprintf(ret, TEXT_SIZE,
-                   "this export keeps backup %.253s, but the bucket has no mark of that yet; "
-                   "if it takes long, see the condition Ready",
+                   "this export keeps backup %.253s, but its hold marker is not in the bucket "
+                   "yet; if this persists, see the condition Ready",
                    name);
     return "Marking";
 }
@@ -287,8 +287,8 @@ static void report_foreign_hold(const json_t *export, const json_t *list,
                             "hold", "Foreign"))
             continue;
         dc_add_event(out, DC_KUBE_NORMAL, "HeldInBucket",
-                     "backup %s stays with all that it needs, until its legal hold ends or its "
-                     "object " DC_BACKUP_HOLD " is deleted",
+                     "backup %s and the backups that it depends on are kept until its legal "
+                     "hold ends or its object " DC_BACKUP_HOLD " is deleted",
                      name);
         return;
     }

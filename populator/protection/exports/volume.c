@@ -95,8 +95,8 @@ static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *vol
     observe_driver(x->view, volume);
     if (copies && !is_filled_copy(volume))
         (void)snprintf(volume->unsupported, sizeof volume->unsupported,
-                       "it has a volume that was not filled from the snapshot; delete the "
-                       "claim, and Decant creates it again");
+                       "it has a volume that was not populated from the snapshot; delete the "
+                       "PVC, and Decant creates it again");
     o->has_own_copy = copies && is_filled_copy(volume) &&
                       dc_is_owned_by(volume->claim, x->object) &&
                       dc_json_label(volume->claim, DC_LABEL_TEMPORARY);
@@ -289,7 +289,7 @@ bool dc_ex_note_step(struct dc_view *v, const json_t *export, struct dc_ex_memor
     case DC_EX_STEP_COPY:
         if (!refusal && dc_json_text_is(v->answers->body, "kind", "PersistentVolumeClaim"))
             dc_ex_forget_failure(failure);
-        dc_ex_note_refusal(failure, v, "claims");
+        dc_ex_note_refusal(failure, v, "PVCs");
         return false;
     case DC_EX_STEP_AUTHORITY:
     case DC_EX_STEP_WORKER_SECRET:

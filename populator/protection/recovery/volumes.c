@@ -55,7 +55,7 @@ static int add_volume(const json_t *documents, json_t *import, json_t *volumes,
     json_t *claim = dc_json_find(documents, "spec.dataSourceRef.name", dc_name(import));
 
     if (!dc_json_text_is(claim, "kind", CLAIM) || !dc_kube_is_name(dc_name(import)))
-        return fail_damaged(err, "do not have a claim for each Import");
+        return fail_damaged(err, "do not have a PVC for each Import");
     if (!object || !dc_chain_is_name(object) || !dc_json_str(import, "spec.checksum"))
         return fail_damaged(err, "lack the object or the checksum of a volume");
     if (json_array_append_new(volumes, json_pack("{ss ss ss% sO sO}", "name", dc_name(import),
@@ -80,7 +80,7 @@ int dc_recovery_find_volumes(const json_t *documents, json_t **ret, struct dc_er
             return fail_damaged(err, "have more volumes than a backup can have");
     }
     if (claims == 0 || json_array_size(volumes) != claims)
-        return fail_damaged(err, "do not have an Import and a claim for each volume");
+        return fail_damaged(err, "do not have an Import and a PVC for each volume");
     *ret = dc_steal(volumes);
     return 0;
 }
@@ -109,7 +109,7 @@ static int add_document(json_t *documents, const char *text, size_t len, struct 
 int dc_recovery_read_volumes(const char *text, size_t len, json_t **ret, struct dc_err *err)
 {
     if (len == 0 || memchr(text, '\0', len))
-        return fail_damaged(err, "are not a text");
+        return fail_damaged(err, "are not text");
     DC_AUTO(dc_secret_free) char *copy = strndup(text, len);
     dc_autojson json_t *documents = json_array();
 

@@ -114,11 +114,10 @@ static bool find_names(const json_t *restore, const json_t *snapshot, struct nam
                           .to = name ? name : ""};
     if (dc_wr_workload_kind(restore, &ignored))
         return strcmp(kind, taken) == 0 ||
-               refuse(
-                   r, "WrongKind",
-                   "the snapshot is of a %s, and cannot become a %s; expected target.kind %s, "
-                   "or PersistentVolumeClaim for its claims alone",
-                   taken, kind, taken);
+               refuse(r, "WrongKind",
+                      "the snapshot is of a %s, and cannot be restored as a %s; expected "
+                      "target.kind %s, or PersistentVolumeClaim to restore only its PVCs",
+                      taken, kind, taken);
     ret->from = ret->to = "";
     if (!name)
         return true;
@@ -127,9 +126,8 @@ static bool find_names(const json_t *restore, const json_t *snapshot, struct nam
     if (!ret->only && json_array_size(volumes) == 1)
         ret->only = dc_json_text_or_empty(json_array_get(volumes, 0), "claimName");
     return ret->only || refuse(r, "ClaimNotInSnapshot",
-                               "the snapshot has no claim %s; expected one of its claims, or "
-                               "no name for all of "
-                               "them",
+                               "the snapshot has no PVC %s; expected one of its PVCs, or no "
+                               "name for all of them",
                                name);
 }
 
@@ -138,11 +136,10 @@ static bool check_lock(const json_t *restore, const json_t *status,
 {
     const json_t *rival = dc_wr_find_rival(restore, status, f->restores);
 
-    return !rival ||
-           refuse(r, "RestoreInProgress",
-                  "WorkloadRestore %s restores the same target or claims; create this one "
-                  "again when it is complete",
-                  dc_json_text_or_empty(rival, "metadata.name"));
+    return !rival || refuse(r, "RestoreInProgress",
+                            "WorkloadRestore %s is restoring the same target or PVCs; create "
+                            "this one again when it is complete",
+                            dc_json_text_or_empty(rival, "metadata.name"));
 }
 
 /* Only what is replaced may be in the way. */
@@ -153,17 +150,17 @@ static bool check_target(const json_t *restore, const struct names *n,
     bool stops = dc_json_text_is(restore, "spec.targetReadinessPolicy", "StopTarget");
 
     if (f->workload && strcmp(n->from, n->to) != 0)
-        return refuse(
-            r, "TargetExists",
-            "%s %s exists, and the snapshot is of %s; restore that one, or choose a name "
-            "that is free",
-            kind, n->to, n->from);
+        return refuse(r, "TargetExists",
+                      "%s %s exists, and the snapshot is of %s; restore that one, or choose an "
+                      "unused name",
+                      kind, n->to, n->from);
     if (dc_wr_is_machine(f->workload) && dc_wr_machine_runs(f->workload) && !stops)
-        return refuse(r, "TargetRuns", "%s %s runs; stop it, or " LET_IT_STOP, kind, n->to);
+        return refuse(r, "TargetRuns", "%s %s is running; stop it, or " LET_IT_STOP, kind,
+                      n->to);
     if (dc_json_int(f->workload, "spec.replicas") > 0 && !stops)
         return refuse(r, "TargetRuns", "%s %s runs; %s " LET_IT_STOP, kind, n->to,
                       dc_json_text_is(f->workload, DC_WR_WHEN_SCALED, "Delete")
-                          ? "scaling it to 0 would delete its claims (whenScaled: Delete), so"
+                          ? "scaling it to 0 would delete its PVCs (whenScaled: Delete), so"
                           : "scale it to 0, or");
     return true;
 }
@@ -189,13 +186,13 @@ static bool check_claim(const struct dc_wr_findings *f, const char *old, const c
         return refuse(r, "ClaimExists",
                       "%s %s exists, and is not the one in the snapshot; delete it, or choose "
                       "another name for the target",
-                      exists ? "claim" : "DataVolume", new);
+                      exists ? "PVC" : "DataVolume", new);
     /* Without a workload there is nothing that could be stopped. */
     const char *user = exists && !f->workload ? find_user(f->pods, new) : NULL;
 
     return !user ||
            refuse(r, "TargetRuns",
-                  "pod %s uses the claim %s; stop it, and create the restore again", user, new);
+                  "pod %s uses the PVC %s; stop it, and create the restore again", user, new);
 }
 
 static bool is_wanted(const struct names *n, const json_t *taken)

@@ -165,14 +165,14 @@ static void set_status(const struct dc_view *v, const json_t *restore, json_t *s
     if (json_object_get(status, "claimsNotRestored") &&
         !json_object_get(before, "claimsNotRestored"))
         dc_add_event(out, DC_KUBE_WARNING, "ClaimsNotRestored",
-                     "the workload has claims that are not in the snapshot, and stay as they "
-                     "are; see status.claimsNotRestored");
+                     "the workload has PVCs that are not in the snapshot and are left "
+                     "unchanged; see status.claimsNotRestored");
     if (dc_json_str(status, "warning") && !dc_json_str(before, "warning"))
         dc_add_event(out, DC_KUBE_WARNING, "StateNotCopied", "%s",
                      dc_json_str(status, "warning"));
     if (dc_json_str(status, "undo.message") && !dc_json_str(before, "undo.message"))
         dc_add_event(out, DC_KUBE_WARNING, "UndoSkipped",
-                     "the restore goes on, and cannot be undone%s: %s",
+                     "the restore continues, but cannot be undone%s: %s",
                      dc_json_text_is(status, "undo.phase", "Ready") ? " fully" : "",
                      dc_json_str(status, "undo.message"));
     if (dc_json_text_is(was, "reason", reason) && dc_json_text_is(before, "phase", phase))

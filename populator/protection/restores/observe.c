@@ -93,12 +93,12 @@ static const char *find_problem(const struct dc_wr_observation *s,
     const json_t *clone = find_in(s, "clones", dc_json_text_or_empty(x->volume, "copyName"));
 
     if (pv && !is_filled(s, x->volume, pv))
-        return "its copy is bound to a PersistentVolume that was not filled from the snapshot; "
-               "remove free volumes of that storage class";
+        return "its copy is bound to a PersistentVolume that was not populated from the "
+               "snapshot; remove Available PVs of that StorageClass";
     if (x->copy && !dc_json_text_is(x->copy, "spec.dataSourceRef.kind", "Clone"))
-        return "somebody else has created the claim of its copy";
+        return "somebody else has created the PVC of its copy";
     if (clone && !is_clone_of(clone, x->volume))
-        return "the Clone of its copy names another source than the snapshot";
+        return "the Clone of its copy references a source other than the snapshot";
     if (dc_json_text_is(x->copy, "status.phase", "Lost"))
         return "its new volume was deleted";
     if (is_bound(x->copy))
@@ -119,7 +119,7 @@ static const char *find_wait(const struct dc_wr_observation *s, const json_t *co
     const char *message = dc_json_text_or_empty(find_populated(population), "message");
 
     if (copy && !message[0])
-        return "its fill has not begun; if it does not, check the events of the claim "
+        return "its copy has not started; if this persists, check the events of the PVC "
                "restore-*";
     if (dc_json_text_is(population, "status.phase", "Filling") &&
         !dc_json_text_is(population, "status.lastError", message))

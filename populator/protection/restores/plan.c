@@ -10,10 +10,10 @@
 
 #define SNAPSHOTTING "Snapshotting"
 
-#define GIVE_UP "; to give up, delete this restore"
-#define AS_BEFORE                                                                             \
-    ". The workload and its claims are as before; create the restore again when the problem " \
-    "is solved"
+#define GIVE_UP "; to cancel, delete this restore"
+#define AS_BEFORE                                                                              \
+    ". The workload and its PVCs are unchanged; create the restore again when the problem is " \
+    "solved"
 
 static const char *const phases[] = {
     [DC_WR_NEW] = "",
@@ -184,7 +184,7 @@ static void say_not_restored(const struct dc_wr_observed *o, struct dc_wr_plan *
 {
     if (o->not_restored[0])
         say(p, NULL,
-            ". These claims of the workload are not in the snapshot, and stay as they are: %s",
+            ". These PVCs of the workload are not in the snapshot and are left unchanged: %s",
             o->not_restored);
 }
 
@@ -207,17 +207,16 @@ static void say_replacing(const struct dc_wr_observed *o, enum dc_wr_step step,
 {
     const char *name = find_claim_at(o, step);
 
-    say(p, "Replacing", "the old claims are being replaced");
+    say(p, "Replacing", "the old PVCs are being replaced");
     if (step == DC_WR_WAIT_FOR_OLD || step == DC_WR_WAIT_FOR_VOLUME)
         say(p, NULL, "; waiting until %s %s is gone. If it stays, check its finalizers",
-            step == DC_WR_WAIT_FOR_OLD ? "the old claim" : "the copy of", name);
+            step == DC_WR_WAIT_FOR_OLD ? "the old PVC" : "the copy of", name);
     else if (step == DC_WR_WAIT_FOR_CLAIM)
-        say(p, NULL, "; waiting until claim %s is bound. If it stays unbound, check its events",
+        say(p, NULL, "; waiting until PVC %s is bound. If it stays unbound, check its events",
             name);
     else if (step == DC_WR_WAIT_FOR_FOREIGN)
         say(p, "ClaimExists",
-            "somebody else has created claim %s during the restore; waiting for you to delete "
-            "it",
+            "somebody else has created PVC %s during the restore; waiting for you to delete it",
             name);
 }
 
@@ -239,10 +238,10 @@ static bool say_volume_problem(const struct dc_wr_volume *v, struct dc_wr_plan *
     bool deleted = is_lost(v) || (v->noted && (!v->copy.exists || v->copy.deleting));
 
     if (v->copy.problem[0] || deleted)
-        say(p, "CopyFailed", "claim %s cannot be restored: %s", v->name,
+        say(p, "CopyFailed", "PVC %s cannot be restored: %s", v->name,
             v->copy.problem[0] ? v->copy.problem : "its new volume was deleted");
     else if (v->claim.is == DC_WR_FOREIGN_CLAIM)
-        say(p, "ClaimExists", "somebody else has created claim %s since the restore began",
+        say(p, "ClaimExists", "somebody else has created PVC %s since the restore began",
             v->name);
     else
         return false;
@@ -268,7 +267,7 @@ static bool say_problem(const struct dc_wr_observed *o, struct dc_wr_plan *p)
             "a ControllerRevision named in status.revisions exists with other content; delete "
             "it");
     else if (o->memory->verdict == DC_WR_INVALID)
-        say(p, "Refused", "the API server does not accept what the restore has to write; %s",
+        say(p, "Refused", "the API server rejects an object of the restore; %s",
             o->memory->refusal);
     else if (needs_stop(o) && o->memory->stops >= DC_WR_STOPS)
         say(p, "TargetRestarted",
@@ -285,9 +284,11 @@ static void wait_for_pod(const struct dc_wr_observed *o, const char *pod, struct
 {
     p->polls = true;
     say(p, "InUse",
-        "all volumes are copied; waiting for pod %s to end, which uses the old ones. %s%s", pod,
-        pod == o->stranger ? "It does not end with the target: delete it, or stop its workload"
-                           : "If it does not end, delete it",
+        "all volumes are copied; waiting for pod %s, which uses the old ones, to terminate. "
+        "%s%s",
+        pod,
+        pod == o->stranger ? "It does not stop with the target: delete it, or stop its workload"
+                           : "If it does not terminate, delete it",
         o->replacing ? "" : GIVE_UP);
 }
 
@@ -312,7 +313,7 @@ static bool plan_stop(const struct dc_wr_observed *o, struct dc_wr_plan *p)
             "all volumes are copied, and the target was started meanwhile; "
             "waiting for you to stop it%s",
             o->deletes_claims.is
-                ? ". Set its whenScaled to Retain first, or Kubernetes deletes its claims"
+                ? ". Set its whenScaled to Retain first, or Kubernetes deletes its PVCs"
                 : "");
     } else {
         return false;
@@ -389,12 +390,12 @@ static void plan_replacement(const struct dc_wr_observed *o, struct dc_wr_plan *
             p->undo != DC_WR_UNDO_NONE ? SNAPSHOTTING
             : o->stopped               ? "Stopping"
                                        : "Copying",
-            "all volumes are copied; checking that the old claims can be replaced");
+            "all volumes are copied; checking that the old PVCs can be replaced");
     } else {
         p->replacing = true;
         if (p->undo == DC_WR_UNDO_TAKING)
             p->undo = o->undo.ready ? DC_WR_UNDO_READY : DC_WR_UNDO_NONE;
-        say(p, "Replacing", "the old claims are being replaced");
+        say(p, "Replacing", "the old PVCs are being replaced");
     }
 }
 
@@ -456,7 +457,7 @@ static void plan_workload(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         say_not_restored(o, p);
         if (o->missing[0])
             say(p, NULL,
-                ". It needs what did not exist when the restore began: %s; create that",
+                ". It needs objects that did not exist when the restore began: %s; create them",
                 o->missing);
         if (o->undo.phase == DC_WR_UNDO_SKIPPED)
             say(p, NULL, ". It cannot be undone: %s", o->undo.problem);
@@ -484,8 +485,8 @@ static void plan_claims(const struct dc_wr_observed *o, enum dc_wr_step step,
     if (step == DC_WR_DONE && lost) {
         p->phase = DC_WR_FAILED;
         say(p, DC_WR_VOLUME_LOST,
-            "the new volume of claim %s was deleted while the claims were being replaced. Some "
-            "may be restored and others not, so the workload stays stopped; create the restore "
+            "the new volume of PVC %s was deleted while the PVCs were being replaced. Some may "
+            "be restored and others not, so the workload stays stopped; create the restore "
             "again, and then start the workload",
             lost->name);
     } else if (step == DC_WR_DONE) {
@@ -505,14 +506,14 @@ static bool plan_rival(const struct dc_wr_observed *o, struct dc_wr_plan *p)
     if (o->rival.is_first && !o->replacing) {
         p->phase = DC_WR_FAILED;
         say(p, "RestoreInProgress",
-            "WorkloadRestore %s restores the same target or claims; create this one again when "
-            "it is complete",
+            "WorkloadRestore %s is restoring the same target or PVCs; create this one again "
+            "when it is complete",
             o->rival.name);
     } else {
         p->polls = true;
         say(p, o->replacing ? "Replacing" : "Copying",
-            "waiting until WorkloadRestore %s has ended, which has the same target or claims. "
-            "If it does not, check its status",
+            "waiting until WorkloadRestore %s has ended, which has the same target or PVCs. If "
+            "it does not, check its status",
             o->rival.name);
     }
     return true;

@@ -51,23 +51,23 @@ static void find_problem(const struct dc_wr_observation *s, const json_t *found,
         (void)snprintf(ret, DC_WS_TEXT_SIZE, "%s",
                        dc_json_text_or_empty(s->restore, "status.undo.message"));
     else if (m->undo_refusal[0])
-        (void)snprintf(ret, DC_WS_TEXT_SIZE,
-                       "the snapshot of the old claims was refused: %.400s", m->undo_refusal);
+        (void)snprintf(ret, DC_WS_TEXT_SIZE, "the snapshot of the old PVCs was refused: %.400s",
+                       m->undo_refusal);
     else if (found && !s->undo)
         (void)snprintf(ret, DC_WS_TEXT_SIZE, "somebody else has created WorkloadSnapshot %s",
                        s->undo_name);
     else if (dc_json_text_is(s->undo, "status.phase", "Failed"))
-        (void)snprintf(ret, DC_WS_TEXT_SIZE, "the snapshot of the old claims failed: %.400s",
+        (void)snprintf(ret, DC_WS_TEXT_SIZE, "the snapshot of the old PVCs failed: %.400s",
                        message);
     else if (left_out)
         (void)snprintf(
             ret, DC_WS_TEXT_SIZE,
-            "no snapshot can be taken of claim %.253s; its driver needs a VolumeSnapshotClass",
+            "no snapshot can be taken of PVC %.253s; its driver needs a VolumeSnapshotClass",
             left_out);
     else if (m->undo_overdue && !s->observed.undo.ready)
         (void)snprintf(
             ret, DC_WS_TEXT_SIZE,
-            "the snapshot of the old claims was not ready within undo.timeoutSeconds%s%.400s",
+            "the snapshot of the old PVCs was not ready within undo.timeoutSeconds%s%.400s",
             message[0] ? ": " : "", message);
 }
 
@@ -191,7 +191,7 @@ bool dc_wr_note_undo(json_t *status, const struct dc_wr_observation *s,
                   "startTime", since ? since : now, "message",
                   plan->undo == DC_WR_UNDO_SKIPPED ? s->undo_problem
                   : lacks_workload
-                      ? "it brings back the claims alone, and not the workload's definition, "
-                        "as the workload had a claim that was not bound"
+                      ? "it restores only the PVCs, not the workload's definition, because the "
+                        "workload had a PVC that was not bound"
                       : NULL));
 }

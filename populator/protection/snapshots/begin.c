@@ -118,7 +118,7 @@ json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
     class = find_class(f->group_classes, driver, NOTE_DEFAULT_GROUP_CLASS, &count);
     if (!class && count == 0)
         return make_no_group("NoGroupSnapshotClass",
-                             json_sprintf("there is no VolumeGroupSnapshotClass of the driver "
+                             json_sprintf("there is no VolumeGroupSnapshotClass for the driver "
                                           "%s; if it supports them, create one",
                                           driver));
     if (!class)
@@ -138,14 +138,14 @@ static bool check_claim(const json_t *claim, const char *name, struct dc_ws_refu
 {
     if (!claim)
         return refuse(r, "ClaimNotFound",
-                      "claim %s does not exist; create it, and then the snapshot again", name);
+                      "PVC %s does not exist; create it, then create the snapshot again", name);
     if (dc_json_is_deleting(claim))
         return refuse(r, "ClaimNotReady",
-                      "claim %s is being deleted; create the snapshot again when it is gone",
+                      "PVC %s is being deleted; create the snapshot again when it is gone",
                       name);
     if (!dc_json_text_is(claim, "status.phase", "Bound"))
         return refuse(r, "ClaimNotReady",
-                      "claim %s has no volume yet; create the snapshot again when it is Bound",
+                      "PVC %s has no volume yet; create the snapshot again when it is Bound",
                       name);
     return true;
 }
@@ -259,15 +259,14 @@ static bool add_volume(json_t *status, const json_t *snapshot, const json_t *cla
 
     if (!driver)
         return exclude(status, name, "NoCSIDriver",
-                       "volume %s has no CSI driver, and so no snapshots",
+                       "volume %s has no CSI driver, so it does not support snapshots",
                        dc_json_text_or_empty(claim, "spec.volumeName"));
     class = find_class(classes, driver, NOTE_DEFAULT_CLASS, &count);
     if (!class && count == 0)
-        return exclude(
-            status, name, "NoSnapshotClass",
-            "there is no VolumeSnapshotClass of the driver %s; if the driver supports "
-            "snapshots, create one",
-            driver);
+        return exclude(status, name, "NoSnapshotClass",
+                       "there is no VolumeSnapshotClass for the driver %s; if the driver "
+                       "supports snapshots, create one",
+                       driver);
     if (!class)
         return refuse(r, "SeveralSnapshotClasses",
                       "the driver %s has %zu VolumeSnapshotClasses; set the "
@@ -373,15 +372,15 @@ static bool add_indications(json_t *status, const json_t *pods)
     if (users > 0 &&
         !add_indication(
             status, "Online",
-            json_sprintf("%s%s: each volume is as after a power failure%s", name,
+            json_sprintf("%s%s: each volume is crash-consistent%s", name,
                          users > 1 ? " and other pods use the volumes" : " uses the volumes",
-                         together ? "" : ", and they are taken one after the other")))
+                         together ? ""
+                                  : ", and their snapshots are taken one after the other")))
         return false;
     if (hooks > 0 &&
         !add_indication(
             status, "Hooks",
-            json_sprintf("pods in which a command runs before the volumes are taken, "
-                         "to have the data settle: %zu",
+            json_sprintf("pods in which a hook flushes the data before the snapshot: %zu",
                          hooks)))
         return false;
     return excluded == 0 ||
@@ -399,17 +398,16 @@ static bool check_volumes(const json_t *status, const char *source, size_t found
     const json_t *excluded = json_array_get(json_object_get(status, "excludedVolumes"), 0);
 
     if (found > DC_WS_VOLUMES)
-        return refuse(
-            r, "TooManyVolumes",
-            "%s has more than %d claims; take several snapshots, each with a selector", source,
-            DC_WS_VOLUMES);
+        return refuse(r, "TooManyVolumes",
+                      "%s has more than %d PVCs; take several snapshots, each with a selector",
+                      source, DC_WS_VOLUMES);
     if (json_array_size(json_object_get(status, "volumes")) > 0)
         return true;
     if (excluded)
-        return refuse(r, "NoVolumes", "no volume of %s can be taken; %s: %s", source,
+        return refuse(r, "NoVolumes", "no volume of %s can be snapshotted; %s: %s", source,
                       dc_json_text_or_empty(excluded, "name"),
                       dc_json_text_or_empty(excluded, "message"));
-    return refuse(r, "NoVolumes", "%s has no claims; expected at least one", source);
+    return refuse(r, "NoVolumes", "%s has no PVCs; expected at least one", source);
 }
 
 /* Whoever may see the snapshot could read what is in them. */
@@ -420,12 +418,11 @@ static bool add_references(json_t *status, const json_t *workload)
     if (json_array_size(references) == 0)
         return references != NULL;
     return json_object_set(status, "references", references) == 0 &&
-           add_indication(
-               status, "ReferencesNotIncluded",
-               json_sprintf("Secrets, ConfigMaps and ServiceAccounts that the workload needs, "
-                            "and of which the snapshot has only the names: %zu; back them up "
-                            "yourself, see references",
-                            json_array_size(references)));
+           add_indication(status, "ReferencesNotIncluded",
+                          json_sprintf("Secrets, ConfigMaps and ServiceAccounts that the "
+                                       "workload needs, but that the snapshot records only by "
+                                       "name: %zu; back them up yourself, see references",
+                                       json_array_size(references)));
 }
 
 /* How those that use the volumes come to rest, and what to know of it. */

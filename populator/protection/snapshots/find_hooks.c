@@ -159,22 +159,21 @@ bool dc_ws_add_machine(json_t *status, const json_t *machine, const json_t *inst
                        int64_t timeout_s)
 {
     if (!instance)
-        return indicate(status, "Stopped", "the virtual machine was off: its data is complete");
+        return indicate(status, "Stopped", "the VM was off: its data is complete");
     if (dc_json_has_condition(instance, "Paused"))
         return indicate(status, "Paused",
-                        "the virtual machine was paused, and could not write what it had in "
-                        "memory: each volume is as after a power failure");
+                        "the VM was paused, and could not flush its caches: each volume is "
+                        "crash-consistent");
     if (!dc_json_has_condition(instance, "AgentConnected"))
-        return indicate(
-            status, "NoGuestAgent",
-            dc_json_bool(status, "volumeGroupSnapshot.used")
-                ? "the virtual machine ran without a guest agent: each volume is as after a "
-                  "power failure. Install qemu-guest-agent in it"
-                : "the virtual machine ran without a guest agent: each volume is as after a "
-                  "power failure, and they were taken one after the other. Install "
-                  "qemu-guest-agent in it");
+        return indicate(status, "NoGuestAgent",
+                        dc_json_bool(status, "volumeGroupSnapshot.used")
+                            ? "the VM ran without a guest agent: each volume is "
+                              "crash-consistent. Install qemu-guest-agent in it"
+                            : "the VM ran without a guest agent: each volume is "
+                              "crash-consistent, and their snapshots were taken one after the "
+                              "other. Install qemu-guest-agent in it");
     return indicate(status, "GuestAgent",
-                    "the guest agent freezes the file systems while the volumes are taken") &&
+                    "the guest agent freezes the file systems while the snapshots are taken") &&
            add_hook(status, "preHooks", machine, timeout_s) &&
            add_hook(status, "postHooks", machine, timeout_s);
 }

@@ -105,26 +105,23 @@ static void plan_progress(const struct dc_ws_observed *o, const struct sum *s,
         p->ready = true;
         say(p, "Ready", "the snapshot is complete");
     } else if (p->cut && o->age_s >= o->ready_deadline_s) {
-        say(p, "DeadlineExceeded", "%zu of %zu volumes could be read within %lld s%s%s",
+        say(p, "DeadlineExceeded", "%zu of %zu volume snapshots became ready within %lld s%s%s",
             s->ready, o->n_volumes, (long long)o->ready_deadline_s,
-            s->error[0] ? "; latest error: " : "; look at the logs of csi-snapshotter",
-            s->error);
+            s->error[0] ? "; latest error: " : "; check the logs of csi-snapshotter", s->error);
         plan_failed(o, s, p);
     } else if (p->cut) {
         p->wait_s = o->ready_deadline_s - o->age_s;
-        say(p, "NotReadyYet",
-            "%zu of %zu volumes can be read; the data is as of the snapshot%s%s", s->ready,
-            o->n_volumes, s->error[0] ? "; latest error: " : "", s->error);
+        say(p, "NotReadyYet", "%zu of %zu volume snapshots are ready; all have been taken%s%s",
+            s->ready, o->n_volumes, s->error[0] ? "; latest error: " : "", s->error);
     } else if (o->age_s >= o->deadline_s) {
-        say(p, "DeadlineExceeded", "%zu of %zu volumes were taken within %lld s%s%s", s->cut,
-            o->n_volumes, (long long)o->deadline_s,
-            s->error[0] ? "; latest error: " : "; look at the logs of csi-snapshotter",
-            s->error);
+        say(p, "DeadlineExceeded", "%zu of %zu volume snapshots were taken within %lld s%s%s",
+            s->cut, o->n_volumes, (long long)o->deadline_s,
+            s->error[0] ? "; latest error: " : "; check the logs of csi-snapshotter", s->error);
         plan_failed(o, s, p);
     } else {
         p->action = s->missing > 0 ? DC_WS_CREATE : DC_WS_REST;
         p->wait_s = o->deadline_s - o->age_s;
-        say(p, "InProgress", "%zu of %zu volumes are taken%s%s", s->cut, o->n_volumes,
+        say(p, "InProgress", "%zu of %zu volume snapshots are taken%s%s", s->cut, o->n_volumes,
             s->error[0] ? "; latest error: " : "", s->error);
     }
 }
@@ -197,7 +194,7 @@ static bool waits_for_others(const struct dc_ws_observed *o, struct dc_ws_plan *
 
     if (f->holder[0])
         (void)snprintf(p->message, sizeof p->message,
-                       "waiting for WorkloadSnapshot %s, which holds the same workload",
+                       "waiting for WorkloadSnapshot %s, which is freezing the same workload",
                        f->holder);
     else if (f->others >= HOLDERS_MAX && o->age_s < o->deadline_s / 2)
         (void)snprintf(
@@ -229,12 +226,11 @@ static void fail_hook(const struct dc_ws_freeze *f, struct dc_ws_plan *p)
     p->phase = DC_WS_FAILED;
     p->ready = false;
     p->reason = "HookFailed";
-    (void)snprintf(p->message, sizeof p->message, "%s: %s; %s, and create the snapshot again",
-                   f->machine ? "the file systems could not be frozen"
-                              : "a hook before the snapshot failed",
-                   f->ran.pre_text,
-                   f->machine ? "solve that"
-                              : "correct the annotations of the pod or the command");
+    (void)snprintf(
+        p->message, sizeof p->message, "%s: %s; %s, and create the snapshot again",
+        f->machine ? "the file systems could not be frozen" : "a pre-snapshot hook failed",
+        f->ran.pre_text,
+        f->machine ? "solve that" : "correct the annotations of the pod or the command");
 }
 
 /*
@@ -261,19 +257,19 @@ static void plan_end(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     } else if (f->ran.pre > DC_WS_RAN) {
         fail_hook(f, p);
     } else if (f->ran.pre == DC_WS_RUNNING && p->phase == DC_WS_FAILED) {
-        (void)snprintf(p->message, sizeof p->message, "no volume was taken within %lld s: %s",
+        (void)snprintf(p->message, sizeof p->message,
+                       "no volume snapshot was taken within %lld s: %s",
                        (long long)o->deadline_s, f->ran.pre_text);
     } else if (p->phase == DC_WS_FAILED || !is_taken_thawed(f)) {
         return;
     } else if (f->machine) {
         indicate(p, "QuiesceTimeout",
-                 "the guest was writing again before all volumes were taken");
+                 "the guest was writing again before all volume snapshots were taken");
     } else {
-        indicate(
-            p, "QuiesceTimeout",
-            "the hooks froze the pods for %lld s, which is the limit, and not all volumes were "
-            "taken by then",
-            (long long)f->limit_s);
+        indicate(p, "QuiesceTimeout",
+                 "the hooks froze the pods for %lld s, which is the limit, and not all volume "
+                 "snapshots were taken by then",
+                 (long long)f->limit_s);
     }
 }
 
@@ -294,19 +290,18 @@ static bool has_untold_failure(const struct dc_ws_freeze *f)
 
 static void indicate_failed_thaw(const struct dc_ws_freeze *f, struct dc_ws_plan *p)
 {
-    indicate(p, "PostHookFailed",
-             "%s: %s. It is repeated while status.pendingThaws lists it; check that it is "
-             "thawed",
-             f->machine ? "the file systems could not be thawed"
-                        : "a hook after the snapshot failed",
-             f->ran.post_text);
+    indicate(
+        p, "PostHookFailed",
+        "%s: %s. It is retried while status.pendingThaws lists it; check that it is thawed",
+        f->machine ? "the file systems could not be thawed" : "a post-snapshot hook failed",
+        f->ran.post_text);
 }
 
 /* No volume is taken before the pre hooks have ended, even after the thaw: they may write what the snapshot is for. */
 static void plan_thaw(const struct dc_ws_observed *o, bool over, bool unknown,
                       struct dc_ws_plan *p)
 {
-    static const char thawing[] = "the hooks after the snapshot run";
+    static const char thawing[] = "the post-snapshot hooks are running";
     const struct dc_ws_freeze *f = &o->freeze;
 
     if (!is_thawed(f)) {
@@ -338,7 +333,7 @@ static void plan_freeze(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     } else if (f->ran.ignored_text[0] && !f->pre_indicated) {
         wait_for_hooks(DC_WS_REST, f->ran.ignored_text, p);
         indicate(p, "PreHookFailed",
-                 "a hook before the snapshot failed, and its on-error is Continue: %s",
+                 "a pre-snapshot hook failed, and its on-error is Continue: %s",
                  f->ran.ignored_text);
     } else if (over || late || unknown || f->ran.pre > DC_WS_RAN) {
         plan_thaw(o, over, unknown, p);
@@ -392,13 +387,13 @@ static void fall_back(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     p->group_reason = "GroupSnapshotFailed";
     if (error[0])
         (void)snprintf(p->group_text, sizeof p->group_text,
-                       "the volumes were taken one after the other, because there was no "
-                       "VolumeGroupSnapshot: %s",
+                       "the volume snapshots were taken one after the other, because there was "
+                       "no VolumeGroupSnapshot: %s",
                        error);
     else
         (void)snprintf(p->group_text, sizeof p->group_text,
-                       "the volumes were taken one after the other, because no "
-                       "VolumeGroupSnapshot was taken within %lld s; look at the logs of "
+                       "the volume snapshots were taken one after the other, because no "
+                       "VolumeGroupSnapshot was taken within %lld s; check the logs of "
                        "snapshot-controller and csi-snapshotter",
                        (long long)o->group.age_s);
 }

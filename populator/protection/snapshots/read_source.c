@@ -88,7 +88,7 @@ static void check_answers(const struct dc_answer *answers, size_t n, const json_
     } else if (!is_whole(answers[CLAIMS].body) || !is_whole(answers[PODS].body)) {
         ret->reason = "TooManyObjects";
         (void)snprintf(ret->message, sizeof ret->message,
-                       "the namespace has more than %d claims or pods; expected fewer",
+                       "the namespace has more than %d PVCs or pods; expected fewer",
                        OBJECTS_MAX);
     }
     for (size_t i = 0; i < n && !ret->reason; i++)
@@ -209,7 +209,7 @@ bool dc_ws_continue_reading(const struct dc_view *v, const json_t *snapshot, jso
     if (!source ||
         !dc_ws_find_volumes(dc_json_at(snapshot, "spec.source"), get_kept(source, WORKLOAD),
                             get_kept(source, CLAIMS), &found)) {
-        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "claims of the source");
+        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "PVCs of the source");
         return true;
     }
     if (is_first)

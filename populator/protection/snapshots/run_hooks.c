@@ -241,9 +241,9 @@ static void advance_target(struct target *t, int64_t now_ms, int64_t *wake_ms)
     const enum dc_ws_step step = dc_ws_target_step(&t->state, now_ms, paused, wake_ms);
 
     if (before == DC_WS_RUNNING && t->state.pre == DC_WS_RAN_LOST)
-        note_text(&t->pre, "it did not end within its time-out");
+        note_text(&t->pre, "it did not finish within its timeout");
     if (step == DC_WS_STEP_PRE)
-        note_text(&t->pre, "the hook before the snapshot has not ended");
+        note_text(&t->pre, "the pre-snapshot hook has not finished");
     if (step != DC_WS_STEP_NONE)
         start_run(step == DC_WS_STEP_PRE ? &t->pre : &t->post);
 }
@@ -519,10 +519,10 @@ static json_t *make_pending(const struct target *t)
     dc_clock_rfc3339(s->pre_deadline_ms, false, deadline);
     return json_pack("{ss ss* ss}", "name", t->name, "preHookDeadline",
                      may_freeze ? deadline : NULL, "message",
-                     may_freeze        ? "the hook before the snapshot may still be running; "
-                                         "the one after it is repeated meanwhile"
-                     : s->failures > 0 ? "the hook after the snapshot fails, and is repeated"
-                                       : "the hook after the snapshot runs");
+                     may_freeze        ? "the pre-snapshot hook may still be running, so the "
+                                         "post-snapshot hook is being repeated"
+                     : s->failures > 0 ? "the post-snapshot hook failed, and is being retried"
+                                       : "the post-snapshot hook is running");
 }
 
 bool dc_ws_runs_report(const struct dc_ws_runs *all, json_t *status)

@@ -160,19 +160,18 @@ static void describe_health(const struct dc_ws_scheduled *o, const struct sum *s
     else if (o->obstacle)
         set_health(p, false, "CannotSnapshot", "%s", o->obstacle);
     else if (s->n_unready >= UNREADY_MAX)
-        set_health(
-            p, false, "Stalled",
-            "%zu snapshots are taken and cannot be read, so no other one is started: look at "
-            "%s, and delete it if its storage will never complete it",
-            s->n_unready, s->unready->name);
+        set_health(p, false, "Stalled",
+                   "%zu snapshots were taken but are not ready, so no other one is started: "
+                   "check %s, and delete it if its storage will never complete it",
+                   s->n_unready, s->unready->name);
     else if (s->ended && !s->ended->succeeded)
-        set_health(p, false, "LastFailed", "the latest snapshot failed: look at %s",
+        set_health(p, false, "LastFailed", "the latest snapshot failed: check %s",
                    s->ended->name);
     else if (s->ended && s->ended->missing)
-        set_health(p, false, "Incomplete", "the latest snapshot lacks claim %s: look at %s",
+        set_health(p, false, "Incomplete", "the latest snapshot lacks PVC %s: check %s",
                    s->ended->missing, s->ended->name);
     else if (s->ended && !s->ended->whole)
-        set_health(p, false, "Incomplete", "the latest snapshot cannot be restored: look at %s",
+        set_health(p, false, "Incomplete", "the latest snapshot cannot be restored: check %s",
                    s->ended->name);
     else if (o->now_s >= p->overdue_s)
         set_health(p, false, "Overdue", "no snapshot was completed in time; %s%s",
@@ -192,7 +191,7 @@ static void describe_spared(const struct dc_ws_scheduled *o, const struct dc_ws_
     const size_t len = strlen(p->message);
 
     (void)snprintf(p->message + len, sizeof p->message - len,
-                   "; %s is the last copy of claim %s, and stays until you delete it",
+                   "; %s is the last copy of PVC %s, and is kept until you delete it",
                    spared->name,
                    dc_ws_find_last_copy(o->taken, o->n_taken, (size_t)(spared - o->taken)));
 }

@@ -417,7 +417,7 @@ static void begin_snapshot(const struct dc_view *v, const json_t *snapshot, stru
     if (schedule && json_object_set(out->status, "schedule", schedule) != 0)
         dc_set_status(out, NULL);
     set_ready(v, snapshot, refusal.reason ? refusal.reason : "InProgress",
-              refusal.reason ? refusal.message : "the volumes are being taken", out);
+              refusal.reason ? refusal.message : "the volume snapshots are being taken", out);
 }
 
 /* Of one that is being deleted, only what the next controller needs to thaw. */

@@ -36,8 +36,7 @@ const char *dc_ws_source_text(const json_t *source, char ret[DC_WS_SOURCE_SIZE])
                        name);
     else
         (void)snprintf(ret, DC_WS_SOURCE_SIZE, "%s",
-                       json_object_get(source, "names") ? "the list of claims"
-                                                        : "the selector");
+                       json_object_get(source, "names") ? "the list of PVCs" : "the selector");
     return ret;
 }
 
@@ -546,9 +545,9 @@ bool dc_ws_add_revisions(json_t *status, const json_t *machine, const json_t *fo
     return !missing ||
            dc_json_append(
                status, "sourceIndications",
-               json_pack("{ss so}", "indication", "InstanceTypeNotIncluded", "message",
-                         json_sprintf("KubeVirt has no ControllerRevision with the %s of the "
-                                      "virtual machine: a restored machine gets what has that "
-                                      "name then",
-                                      missing)));
+               json_pack(
+                   "{ss so}", "indication", "InstanceTypeNotIncluded", "message",
+                   json_sprintf("KubeVirt has no ControllerRevision with the %s of the VM: a "
+                                "restored VM uses whichever object has that name at the time",
+                                missing)));
 }

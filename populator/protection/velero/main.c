@@ -178,7 +178,7 @@ int main(int argc, char **argv)
     };
     const struct dc_program program = {
         .name = "decant-velero",
-        .summary = "Plugin for Velero, which starts it to back up and restore filled claims",
+        .summary = "Plugin for Velero, which starts it to back up and restore populated PVCs",
         .opts = opts};
 
     /* Velero's own options follow then, of any version. */
