@@ -301,8 +301,8 @@ int dc_rotation_do(struct dc_rotation *r, enum dc_rotation_step step,
         return 0;
     case DC_ROTATION_STUCK:
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "it is not ours and has no valid certificate of an authority with its "
-                       "key in tls.crt and tls.key: fix it, or delete it");
+                       "it was not created by Decant and has no valid CA certificate and key "
+                       "in tls.crt and tls.key: fix it, or delete it");
     case DC_ROTATION_MAKE:
         return do_make(r, lifetimes, now_s, err);
     case DC_ROTATION_ANNOUNCE:

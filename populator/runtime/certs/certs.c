@@ -99,9 +99,10 @@ static void use_own(struct dc_certs *c)
     if (!version[0] || strcmp(version, c->used) == 0)
         return;
     if (!bundle || !pair->crt || !pair->key)
-        (void)dc_fail(&err, DC_BAD_INPUT, 0,
-                      "Secret %s/%s is not ours and lacks one of ca.crt, tls.crt, tls.key",
-                      c->spec.ns, names[CONTROLLER]);
+        (void)dc_fail(
+            &err, DC_BAD_INPUT, 0,
+            "Secret %s/%s was not created by Decant and lacks one of ca.crt, tls.crt, tls.key",
+            c->spec.ns, names[CONTROLLER]);
     else if (dc_rpc_identity_set(c->spec.identity, bundle, pair->crt, pair->key, &err) == 0 &&
              keep_own(c, pair))
         (void)snprintf(c->used, sizeof c->used, "%s", version);

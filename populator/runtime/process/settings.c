@@ -31,13 +31,12 @@ static struct dc_opt *add_place(struct dc_opt *o, struct dc_settings *s)
                         .value = &s->config.ns,
                         .arg = "NAME",
                         .help = "Namespace of the decant-node agents. Default: decant-system."};
-    *o++ = (struct dc_opt){
-        .name = "volumes-namespace",
-        .kind = DC_OPT_STRING,
-        .value = &s->config.volumes_ns,
-        .arg = "NAME",
-        .help = "Namespace in which volumes are claimed until they are filled. Do not give "
-                "users any permissions in it. Default: decant-volumes."};
+    *o++ = (struct dc_opt){.name = "volumes-namespace",
+                           .kind = DC_OPT_STRING,
+                           .value = &s->config.volumes_ns,
+                           .arg = "NAME",
+                           .help = "Namespace for temporary PVCs and worker pods. Do not give "
+                                   "users any permissions in it. Default: decant-volumes."};
     *o++ = (struct dc_opt){.name = "instance",
                            .kind = DC_OPT_STRING,
                            .value = &s->config.instance,
@@ -102,17 +101,15 @@ static struct dc_opt *add_copied(struct dc_opt *o, struct dc_settings *s)
         .kind = DC_OPT_LIST,
         .value = &s->config.copy_labels,
         .arg = "KEY",
-        .help =
-            "Label to copy from a claim to every claim that Decant creates for its sake, for "
-            "drivers and policies that read labels. May be repeated. Default: none."};
+        .help = "Label to copy from a PVC to every PVC that Decant creates for it, for drivers "
+                "and policies that read labels. May be repeated. Default: none."};
     *o++ = (struct dc_opt){
         .name = "copy-annotation",
         .kind = DC_OPT_LIST,
         .value = &s->config.copy_annotations,
         .arg = "KEY",
-        .help =
-            "Annotation to copy in the same way. Those that the parameters of a storage class "
-            "refer to are always copied. May be repeated. Default: none."};
+        .help = "Annotation to copy in the same way. Those that the parameters of a "
+                "StorageClass refer to are always copied. May be repeated. Default: none."};
     return o;
 }
 
@@ -153,7 +150,8 @@ static struct dc_opt *add_work(struct dc_opt *o, struct dc_settings *s,
                            .value = &s->disabled,
                            .arg = "NAME",
                            .help = s->disable_help};
-    *o++ = (struct dc_opt){
+    *o++ =
+        (struct dc_opt){
         .name = "disable-feature",
         .kind = DC_OPT_LIST,
         .value = &s->disabled_features,
@@ -163,11 +161,11 @@ static struct dc_opt *add_work(struct dc_opt *o, struct dc_settings *s,
             "and backups) or cdi (all of CDI's kinds). Its controllers are off, and its "
             "objects are not read. May be repeated. Default: none."};
     *o++ = (struct dc_opt){.name = "release-claims",
-                           .kind = DC_OPT_FLAG,
-                           .value = &s->config.release,
-                           .help = "Prepare for uninstalling, then exit: stop all fills and "
-                                   "remove the finalizer from claims that are not filled yet, "
-                                   "so that they can be deleted without Decant. Default: off."};
+                        .kind = DC_OPT_FLAG,
+                        .value = &s->config.release,
+                        .help = "Prepare for uninstalling, then exit: stop all transfers and "
+                                "remove the finalizer from PVCs that are not populated yet, so "
+                                "that they can be deleted without Decant. Default: off."};
     *o++ = (struct dc_opt){
         .name = "upload-url",
         .kind = DC_OPT_STRING,

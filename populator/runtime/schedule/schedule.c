@@ -317,7 +317,7 @@ int dc_schedule_read(const json_t *object, int64_t now_s, struct dc_schedule *re
         return dc_wrap(err, "spec.timeZone");
     if (s.timed && dc_schedule_next(&s, now_s) == DC_SCHEDULE_NEVER)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "spec.schedule: \"%s\" names a day that never comes", text);
+                       "spec.schedule: \"%s\" specifies a date that does not exist", text);
     *ret = s;
     return 0;
 }

@@ -18,12 +18,12 @@ int dc_check_copied_key(const char *key, struct dc_err *err)
 
     for (size_t i = 0; i < DC_LEN(reserved); i++)
         if (strncmp(key, reserved[i], strlen(reserved[i])) == 0)
-            return dc_fail(err, DC_BAD_INPUT, 0,
-                           "%s cannot be copied to hidden claims: names that begin with %s say "
-                           "what a claim is; copy others",
-                           key, reserved[i]);
+            return dc_fail(
+                err, DC_BAD_INPUT, 0,
+                "%s cannot be copied to temporary PVCs: names that begin with %s are reserved",
+                key, reserved[i]);
     if (!key[0] || strcmp(key, DC_LABEL_NO_BACKUP) == 0)
-        return dc_fail(err, DC_BAD_INPUT, 0, "\"%s\" cannot be copied to hidden claims", key);
+        return dc_fail(err, DC_BAD_INPUT, 0, "\"%s\" cannot be copied to temporary PVCs", key);
     return 0;
 }
 
