@@ -40,7 +40,7 @@ static void note_failure(struct dc_action_run *run, const struct dc_err *err, bo
     if (!lasts && err->kind != DC_DENIED && err->kind != DC_BAD_INPUT && !no_namespace)
         return;
     (void)snprintf(text, sizeof text, "retrying automatically%s: %.500s",
-                   no_namespace ? "; an administrator has to create the hidden namespace again"
+                   no_namespace ? "; an administrator has to create the volumes namespace again"
                                 : "",
                    err->msg);
     last->refused = last->kind;
@@ -430,12 +430,11 @@ static void give_up_cache(struct dc_action_run *run)
                         dc_json_text_or_empty(claim, "spec.storageClassName"),
                         run->view->now_ms);
     /* The rival may be another team's, which is told nothing of this claim. */
-    dc_cache_give_up(
-        run->view, claim, reason,
-        a->displaces
-            ? "another claim needs its room in the hidden namespace's quota or in the storage"
-            : a->report.message,
-        run->out);
+    dc_cache_give_up(run->view, claim, reason,
+                     a->displaces
+                         ? "another PVC needs the quota or storage capacity that it uses"
+                         : a->report.message,
+                     run->out);
 }
 
 /* --- Any action --- */

@@ -281,7 +281,7 @@ static int find_exporter(const struct dc_action_run *run, struct dc_agent_pod *r
                              from);
     if (dc_worker_pod_runs(run->s->export_pod, ret))
         return 0;
-    return dc_fail(err, DC_UNAVAILABLE, 0, "pod %s does not run",
+    return dc_fail(err, DC_UNAVAILABLE, 0, "pod %s is not running",
                    dc_export_pod_name(run->entry->uid, name));
 }
 
@@ -501,9 +501,9 @@ static int make_reader(struct dc_action_run *run, struct dc_err *err)
     if (!ca.ca.now.crt || !ca.ca.now.key ||
         dc_ca_issue(&ca.ca.now, &leaf, run->view->wall_ms / 1000, &pair, err) != 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "no certificate can be made for a copy from one node to another: "
+                       "cannot issue a certificate for a copy from one node to another: "
                        "Secret " DC_CA_SECRET
-                       " has no valid authority with its key in tls.crt and tls.key");
+                       " has no valid CA certificate and key in tls.crt and tls.key");
     dc_autofree char *bundle = dc_rotation_bundle(&ca);
     run->entry->last.reader =
         json_pack("{ss ss ss}", "certificate", pair.crt, "key", pair.key, "ca", bundle);
@@ -559,7 +559,7 @@ static void fail_export(struct dc_action_run *run, struct dc_err *err)
     if (run->s->observed.hidden.route.writer == DC_WRITER_TWO_WORKERS)
         (void)dc_wrap(err, "serve volume %s", dc_name(run->s->copied));
     else
-        (void)dc_wrap(err, "serve volume %s on node %s", dc_name(run->s->copied),
+        (void)dc_wrap(err, "serve PV %s on node %s", dc_name(run->s->copied),
                       run->s->observed.export.node);
     fail_call(run, err);
 }
@@ -621,11 +621,11 @@ void dc_run_start_fill(struct dc_action_run *run)
     e->last.later = run->action->later;
     e->last.single_request = false;
     if (!dc_observation_source_spec(s))
-        dc_fail(&err, DC_CORRUPT, 0, "hidden claim %s has no readable note of its source",
+        dc_fail(&err, DC_CORRUPT, 0,
+                "temporary PVC %s has no readable annotation with its source",
                 dc_name(s->hidden));
     else if (hidden->strategy == DC_STRATEGY_COPY && !s->copied)
-        dc_fail(&err, DC_UNAVAILABLE, 0, "volume %s, which is to be copied, is gone",
-                hidden->copied);
+        dc_fail(&err, DC_UNAVAILABLE, 0, "the source PV %s has been deleted", hidden->copied);
     else if (!dc_upload_is(s) &&
              (hidden->route.writer == DC_WRITER_TWO_WORKERS || s->observed.export.node[0]))
         copy_from_elsewhere(run);

@@ -99,7 +99,8 @@ static void reconcile_bundle(struct dc_view *view, const json_t *driver, void *s
     const json_t *home = dc_view_get(view, DC_KUBE_NAMESPACE, NULL, ns);
     if (!home || dc_json_is_deleting(home)) {
         dc_add_event(out, DC_KUBE_WARNING, "BundleWaits",
-                     "waiting for namespace %s, which annotation " DC_NOTE_BUNDLE " names", ns);
+                     "waiting for namespace %s, which annotation " DC_NOTE_BUNDLE " references",
+                     ns);
         return;
     }
     /* A new authority has to reach the copy well before it signs. */

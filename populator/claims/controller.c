@@ -37,10 +37,9 @@ static struct dc_opt *add_options(struct dc_opt *o, void *settings)
         .kind = DC_OPT_LIST,
         .value = &s->agents.direct_drivers,
         .arg = "NAME",
-        .help =
-            "CSI driver whose node plugin the agents may call directly, in addition to those "
-            "that are known to allow it. Volumes of other drivers are filled by worker pods. "
-            "May be repeated. Default: none."};
+        .help = "CSI driver whose node plugin the agents may call directly, in addition to "
+                "those that are known to allow it. Volumes of other drivers are populated by "
+                "worker pods. May be repeated. Default: none."};
     *o++ = (struct dc_opt){
         .name = "listed-drivers-only",
         .kind = DC_OPT_FLAG,
@@ -70,8 +69,8 @@ static struct dc_opt *add_options(struct dc_opt *o, void *settings)
         .value = &s->guard_s,
         .arg = "N",
         .max = 86400,
-        .help = "When an agent's fill has taken this long, start a pod on its node that keeps "
-                "autoscalers from removing the node. 0: never. Default: 30."};
+        .help = "When an agent has been populating a volume for this long, start a pod on its "
+                "node that keeps autoscalers from removing the node. 0: never. Default: 30."};
     *o++ = (struct dc_opt){.name = "agent-check-seconds",
                            .kind = DC_OPT_U64,
                            .value = &s->agent_check_s,

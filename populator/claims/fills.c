@@ -197,9 +197,8 @@ static void note_restart(struct dc_claims *c, struct dc_entry *e)
     f->at_ms = dc_clock_ms();
     reset_rate(f);
     (void)snprintf(f->reason, sizeof f->reason, "AgentRestarted");
-    (void)dc_text_set(
-        &f->message,
-        "the decant-node agent was restarted during the fill, which resumes where it stopped");
+    (void)dc_text_set(&f->message, "the decant-node agent was restarted during the transfer, "
+                                   "which resumes where it stopped");
     dc_wake_claim(c, e->uid);
 }
 

@@ -224,7 +224,7 @@ int dc_hidden_claim_make(const struct dc_hidden_claim_spec *spec, json_t **ret,
         !dc_json_put(p, "kind", json_string("PersistentVolumeClaim")) ||
         !dc_json_put(p, "metadata", make_metadata(spec)) ||
         !dc_json_put(p, "spec", make_spec(spec)))
-        return dc_fail(err, DC_NO_MEMORY, 0, "hidden claim");
+        return dc_fail(err, DC_NO_MEMORY, 0, "temporary PVC");
     *ret = dc_steal(p);
     return 0;
 }
@@ -541,8 +541,9 @@ int dc_attachment_make(const json_t *hidden, const json_t *volume, const char *n
 
     dc_attachment_name(dc_json_text_or_empty(hidden, "metadata.uid"), node, name);
     if (!driver || !of)
-        return dc_fail(err, DC_BAD_INPUT, 0, "volume %s cannot be attached: it is %s", pv,
-                       driver ? "of a hidden claim without our labels" : "no CSI volume");
+        return dc_fail(err, DC_BAD_INPUT, 0, "PV %s cannot be attached: it is %s", pv,
+                       driver ? "bound to a temporary PVC without Decant's labels"
+                              : "not a CSI volume");
     json_t *made = json_pack(
         "{s:s, s:s, s:{s:s, s:{s:s, s:s, s:s}, s:{s:s}}, s:{s:s, s:s, s:{s:s}}}", "apiVersion",
         "storage.k8s.io/v1", "kind", "VolumeAttachment", "metadata", "name", name, "labels",

@@ -298,15 +298,15 @@ static void describe_probe(const struct dc_probe_findings *probe, char *ret, siz
     if (probe->state != DC_PROBE_OK)
         (void)snprintf(ret, size, "%s", dc_text(probe->message));
     else if (probe->files > 0)
-        (void)snprintf(ret, size, "%llu %s, %s; a claim needs %lluMi (Filesystem)",
+        (void)snprintf(ret, size, "%llu %s, %s; a PVC needs %lluMi (Filesystem)",
                        (unsigned long long)probe->files, probe->files == 1 ? "file" : "files",
                        dc_size_text(probe->virtual_bytes, image),
                        (unsigned long long)(count_claim_for_files(probe) / DC_MIB));
     else if (probe->virtual_bytes == 0)
-        (void)snprintf(ret, size, "format %s; its size shows when it is read", format);
+        (void)snprintf(ret, size, "format %s; its size is not known until it is read", format);
     else
         (void)snprintf(
-            ret, size, "format %s, %s; a claim needs %lluMi (Block) or %lluMi (Filesystem)",
+            ret, size, "format %s, %s; a PVC needs %lluMi (Block) or %lluMi (Filesystem)",
             format, dc_size_text(probe->virtual_bytes, image),
             (unsigned long long)(dc_claim_needed_bytes(probe->virtual_bytes, true) / DC_MIB),
             (unsigned long long)(dc_claim_needed_bytes(probe->virtual_bytes, false) / DC_MIB));

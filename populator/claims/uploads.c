@@ -90,13 +90,14 @@ static uint64_t all_gone_ms(const struct dc_claims *c)
 static void withdraw_upload(struct dc_claims *c, struct upload *u, bool filled, uint64_t now_ms)
 {
     if (filled) {
-        set_condition(u, false, "Filled", "the claim is filled; a claim takes one upload");
+        set_condition(u, false, "Filled",
+                      "the PVC is populated; a PVC accepts only one upload");
         u->going = false;
         u->due_ms = 0;
         return;
     }
     set_condition(u, false, "NoClaim",
-                  "no claim waits for this Upload: name it in a claim's dataSourceRef");
+                  "no PVC is waiting for this Upload: reference it in a PVC's dataSourceRef");
     if (u->going)
         return;
     u->going = true;

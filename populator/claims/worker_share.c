@@ -303,7 +303,8 @@ static uint64_t keep_for_others(const struct dc_claims *c, struct sharer *x,
     uint64_t wait_ms = dc_shared_worker_keep_ms(&users);
     if (wait_ms > 0 && strcmp(report->reason, "WaitingForWorker") == 0)
         (void)snprintf(report->message, sizeof report->message,
-                       "filled; waiting a moment for %u other claims that the same pod fills",
+                       "populated; waiting a moment for %u other PVCs that the same worker pod "
+                       "is populating",
                        users.busy);
     return wait_ms;
 }

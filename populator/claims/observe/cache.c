@@ -124,7 +124,7 @@ static bool make_key(struct dc_view *view, const struct dc_entry *e, struct dc_o
         dc_class_has_tenant_keys(class)) {
         s->observed.cache.state = DC_CACHED_UNUSABLE;
         s->observed.cache.problem =
-            "the storage class has static volumes, or a directory or key for each namespace";
+            "the StorageClass has static volumes, or a directory or key for each namespace";
         return false;
     }
     return find_version(view, e, s) && dc_cache_hash_source(s->source, shared, key->source) &&
@@ -205,7 +205,7 @@ static void observe_state(struct dc_view *view, const json_t *cached, struct dc_
         c->problem = "its volume is lost or damaged, or may have been written to";
     else if (!dc_json_annotation(cached, DC_NOTE_CACHE_ADMITTED))
         await_since(view, get_time(cached, "metadata.creationTimestamp"),
-                    "it has not been given room: the controller \"cache\" may be off", c);
+                    "no room was reserved for it; the controller \"cache\" may be disabled", c);
     else
         c->state = content == DC_CONTENT_FILLED ? DC_CACHED_READY : DC_CACHED_COMING;
 }
@@ -223,7 +223,7 @@ static void refuse_unexpanded(struct dc_view *view, const json_t *cached,
         dc_json_quantity(get_volume(view, cached), "spec.capacity.storage"))
         return;
     c->state = DC_CACHED_UNUSABLE;
-    c->problem = "its volume gets its size only when a pod has it";
+    c->problem = "its volume is expanded only when a pod mounts it";
 }
 
 /* The cache's controller deletes it, too. */
@@ -236,7 +236,7 @@ static void refuse_inherited(struct dc_view *view, struct dc_observation *s)
         dc_cache_owner_of(view, s->cache.claim, s->source) == DC_OWNER_SAME)
         return;
     await_since(view, get_time(s->claim, "metadata.creationTimestamp"),
-                "it may be that of an earlier namespace with this name, or the controller may "
+                "it may belong to an earlier namespace with this name, or the controller may "
                 "not list namespaces",
                 c);
 }
@@ -252,7 +252,7 @@ static void refuse_crowded(const struct dc_view *view, struct dc_observation *s)
     if (c->state != DC_CACHED_NONE)
         return;
     c->state = DC_CACHED_UNUSABLE;
-    c->problem = "a ResourceQuota of the hidden namespace leaves no room for it";
+    c->problem = "a ResourceQuota of the volumes namespace leaves no room for it";
 }
 
 /* --- Spares --- */

@@ -186,16 +186,15 @@ static const char *class_of(struct dc_view *view, const char *driver, struct dc_
     }
     if (!best)
         (void)snprintf(s->classless, sizeof s->classless,
-                       "there is no VolumeSnapshotClass of the source's driver");
+                       "there is no VolumeSnapshotClass for the source's driver");
     else if (differ)
         (void)snprintf(s->classless, sizeof s->classless,
                        "the source's driver has several VolumeSnapshotClasses with different "
-                       "parameters: annotate one of them, and no other, with " DEFAULT_CLASS
-                       "=true");
+                       "parameters: annotate exactly one of them with " DEFAULT_CLASS "=true");
     else if (dc_class_names_snapshot(best))
         (void)snprintf(s->classless, sizeof s->classless,
-                       "VolumeSnapshotClass %.200s names its Secrets by the snapshot, which "
-                       "would be a hidden one",
+                       "VolumeSnapshotClass %.200s derives its Secrets from the snapshot, so "
+                       "they would not be found for a temporary snapshot",
                        dc_json_text_or_empty(best, "metadata.name"));
     return s->classless[0] ? "" : dc_json_text_or_empty(best, "metadata.name");
 }

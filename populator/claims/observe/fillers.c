@@ -131,7 +131,7 @@ static bool is_worse(const json_t *pod, const json_t *other)
 static void observe_half_deleted(struct dc_observation *s)
 {
     s->observed.worker.state = DC_WORKER_ENDED;
-    set_reason(s, "WorkerDeleted", "one of the two pods that copy was deleted");
+    set_reason(s, "WorkerDeleted", "one of the two worker pods of the copy was deleted");
 }
 
 void dc_observe_worker(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)

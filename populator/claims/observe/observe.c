@@ -457,7 +457,7 @@ static int learn_names(struct dc_entry *e, struct dc_view *view, struct dc_obser
     if (s->source)
         dc_entry_rebase(e, s->source, get_annotation(s->claim, DC_NOTE_RETRY));
     if (!ok)
-        return dc_fail(err, DC_NO_MEMORY, 0, "claim %s", e->uid);
+        return dc_fail(err, DC_NO_MEMORY, 0, "PVC %s", e->uid);
     return 0;
 }
 
@@ -534,8 +534,8 @@ static void observe_source(struct dc_view *view, const struct dc_entry *e,
         (void)snprintf(refusal, size, "%s", why.msg);
     else if (other)
         (void)snprintf(refusal, size,
-                       "it is used by claim %s already, and what is sent to an Upload fills "
-                       "one claim: create another Upload for this one",
+                       "it is already used by PVC %s, and an Upload populates only one PVC: "
+                       "create another Upload for this one",
                        other);
     *ret = (struct dc_obs_source){
         .exists = s->source != NULL,

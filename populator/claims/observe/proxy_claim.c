@@ -157,7 +157,7 @@ void dc_create_proxy(struct dc_view *view, const struct dc_observation *s,
     const json_t *requester = get_requester(s), *class = dc_class_of(view, requester);
 
     if (!class) {
-        (void)dc_fail(&out->failure, DC_BAD_INPUT, 0, "storage class %s does not exist",
+        (void)dc_fail(&out->failure, DC_BAD_INPUT, 0, "StorageClass %s does not exist",
                       dc_claim_class_name(view, requester));
         return;
     }

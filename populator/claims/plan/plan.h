@@ -131,10 +131,10 @@ struct dc_action {
 };
 
 /* Of copies and exports alike; takes the name of the claim that is read, and the cause. */
-#define DC_PLAN_DEVICE_SHARED                                                                 \
-    "the CSI driver has not cloned claim %s, so a worker pod reads its own device: if a pod " \
-    "of that claim starts on the same node meanwhile and stays in ContainerCreating, delete " \
-    "that pod once (%.300s)"
+#define DC_PLAN_DEVICE_SHARED                                                                \
+    "the CSI driver has not cloned PVC %s, so a worker pod reads the original device; if a " \
+    "pod of that PVC starts on the same node meanwhile and stays in ContainerCreating, "     \
+    "delete that pod once (%.300s)"
 
 /* After losing this many volumes in a row, a PVC gets only one per hour, because disks cost money. */
 #define DC_PLAN_RESTARTS_MAX 10u
@@ -143,7 +143,7 @@ struct dc_action {
 #define DC_PLAN_NO_ROOM "NoRoom"
 
 /* Of claims and Imports alike. */
-#define DC_PLAN_ENCRYPTED "what is encrypted is not kept in a cache"
+#define DC_PLAN_ENCRYPTED "encrypted sources are not cached"
 #define DC_PLAN_NO_VERSION                                                                 \
     "the source has no strong ETag, date or digest that tells its versions apart, or the " \
     "node agents are older than the controller"

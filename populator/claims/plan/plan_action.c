@@ -77,10 +77,10 @@ void plan_wake_within(struct dc_action *a, uint64_t ms)
 
 const char *plan_agent_advice(bool node_down)
 {
-    return node_down ? "its node is down: bring it back, or delete the Node object if that "
-                       "machine is gone for good"
-                     : "after an update it is back in a moment; if it is not, run kubectl "
-                       "decant doctor";
+    return node_down
+               ? "its node is down: bring it back, or delete the Node object if the node is "
+                 "permanently gone"
+               : "this is normal during an update; if it persists, run kubectl decant doctor";
 }
 
 void plan_report(struct dc_action *a, enum dc_phase phase, enum dc_event_type event,
@@ -237,10 +237,9 @@ void dc_stall_check(struct dc_stall *stall, const struct dc_observed *o, uint64_
     if (o->now_ms - stall->since_ms < STALL_MS)
         plan_wake_within(a, stall->since_ms + STALL_MS - o->now_ms);
     else
-        plan_report(
-            a, was.phase, DC_EVENT_WARNING, was.reason,
-            "%.400s; nothing has moved for %u minutes: unless the storage is that slow, an "
-            "administrator has to look at the CSI driver and the events in the hidden "
-            "namespace",
-            was.message, DC_STALL_MINUTES);
+        plan_report(a, was.phase, DC_EVENT_WARNING, was.reason,
+                    "%.400s; there has been no progress for %u minutes. Unless the storage is "
+                    "that slow, an administrator has to check the CSI driver and the events in "
+                    "the volumes namespace",
+                    was.message, DC_STALL_MINUTES);
 }

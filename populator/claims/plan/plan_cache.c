@@ -31,7 +31,7 @@ static bool clone_cached(const struct dc_observed *o, struct dc_action *a)
     bool waits = plan_clone(o, a);
 
     if (o->origin.pinned == DC_STRATEGY_COPY && !o->cache.of_clone)
-        a->why = "the cached volume is smaller than the claim";
+        a->why = "the cached volume is smaller than the PVC";
     return waits;
 }
 
@@ -40,14 +40,14 @@ static bool await_cached(const struct dc_observed *o, struct dc_action *a)
     bool asks = o->cache.state == DC_CACHED_NONE;
 
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "WaitingForCache",
-                "waiting until the cache of %s %s has the image%s; the volume is made from "
-                "that",
+                "waiting until the cache of %s %s contains the image%s; the volume is then "
+                "cloned from it",
                 o->claim.source_kind, o->claim.source_name,
-                o->cache.local ? " on the claim's node" : "");
+                o->cache.local ? " on the PVC's node" : "");
     if (o->cache.refusal)
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "WaitingForCache",
-                    "waiting for the cache of %s %s, and reading the source if that cannot be "
-                    "filled for %u minutes: %.400s",
+                    "waiting for the cache of %s %s; the source is read directly if the cache "
+                    "keeps failing for %u minutes: %.400s",
                     o->claim.source_kind, o->claim.source_name, TROUBLE_MS / 60000,
                     o->cache.refusal);
     a->wait_ms = o->cache.wait_ms;
@@ -61,7 +61,7 @@ bool plan_cache(const struct dc_observed *o, struct dc_action *a)
     if (c->outdated) {
         if (c->of_clone || (o->probe.state == DC_PROBE_OK && plan_set(o->agents.any_node)))
             plan_report(a, DC_PHASE_Failed, DC_EVENT_NORMAL, "SourceChanged",
-                        "the source is not the version that was to be cached");
+                        "the source changed before it was cached");
         else
             plan_report(a, DC_PHASE_Failed, DC_EVENT_NORMAL, "NotCached", NO_PROBE);
         return plan_do(a, DC_ACT_GIVE_UP_CACHE);
@@ -95,7 +95,7 @@ void plan_report_cache(const struct dc_observed *o, struct dc_action *a)
     else
         plan_report(
             a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "NotCached",
-            "reading the source of %s %s, as its cache cannot be used: %.400s", kind, name,
+            "reading the source of %s %s, because its cache cannot be used: %.400s", kind, name,
             c->state == DC_CACHED_UNUSABLE ? c->problem : "no volume could be kept in it");
 }
 
@@ -129,7 +129,7 @@ bool plan_cached(const struct dc_observed *o, struct dc_action *a)
     if (!is_cached_lost(o))
         return false;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
-                "starting over, as the cached volume is gone or cannot be used");
+                "starting over, because the cached volume is gone or cannot be used");
     return plan_start_over(o, a);
 }
 

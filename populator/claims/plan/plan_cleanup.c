@@ -25,11 +25,11 @@ bool plan_drop_worker(const struct dc_observed *o, struct dc_action *a)
         return plan_do(a, DC_ACT_DELETE_WORKER);
     if (!plan_must_wait(o, w->overdue_ms, STUCK_MS, a))
         plan_report(a, a->report.phase, DC_EVENT_WARNING, "WorkerStuck",
-                    "waiting until pod %s is gone, which does not end on node %s%s", w->name,
+                    "waiting for pod %s, which is stuck terminating on node %s%s", w->name,
                     w->node,
-                    w->down ? ": that node is down; if it is gone for good, delete the Node "
+                    w->down ? ": that node is down; if it is permanently gone, delete the Node "
                               "object, or taint it node.kubernetes.io/out-of-service"
-                            : ", which is up: the log of its kubelet says why");
+                            : ", which is up; check the kubelet's log");
     return plan_do(a, DC_ACT_REST);
 }
 
@@ -104,7 +104,7 @@ bool plan_cancel_fill(const struct dc_observed *o, struct dc_action *a)
         return false; /* Nobody can confirm it, so the volume is never used again. */
     if (!o->agents.on_fill_node) {
         plan_report(a, a->report.phase, DC_EVENT_WARNING, "AgentLost",
-                    "waiting for the decant-node agent on node %s to release volume %s: %s",
+                    "waiting for the decant-node agent on node %s to release PV %s: %s",
                     p->node, p->volume_name, plan_agent_advice(o->agents.fill_node_down));
         return plan_do(a, DC_ACT_REST);
     }
@@ -188,10 +188,10 @@ static bool limit_hold(const struct dc_observed *o, struct dc_action *a)
     }
     const struct dc_report was = a->report;
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "CleanupDelayed",
-                "the claim does not wait any longer for what was made for it in the hidden "
-                "namespace, which is removed as soon as it can be: %.400s",
+                "the PVC has stopped waiting for its temporary objects in the volumes "
+                "namespace, which are removed as soon as possible: %.400s",
                 o->fill.waits_for == DC_WAIT_TARGET
-                    ? "the storage completes no write; see whether it is full"
+                    ? "writes to the storage do not complete; check whether it is full"
                     : was.message);
     return release_claim(o, a);
 }
@@ -203,7 +203,7 @@ bool plan_ending(const struct dc_observed *o, struct dc_action *a)
     if (u->exists && !u->deleting)
         return false;
     plan_report(a, DC_PHASE_Failed, DC_EVENT_NONE, "ClaimDeleted",
-                "the claim is deleted; its fill is stopped and discarded");
+                "the PVC is being deleted; stopping the transfer and discarding its data");
     bool held = u->exists && u->finalizer;
     bool awaits = o->hidden.ours && !plan_set(o->hidden.populated);
     /* Thousands may wait for uploads, and be deleted together: the hidden claim goes after the claim, as a volume does. */
@@ -237,10 +237,9 @@ bool plan_release(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->releasing || is_filled(o))
         return false;
-    plan_report(
-        a, DC_PHASE_Pending, DC_EVENT_WARNING, "Uninstalling",
-        "Decant is being uninstalled: nothing fills this claim until it is installed again; "
-        "then it starts over");
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "Uninstalling",
+                "Decant is being uninstalled; populating this PVC starts over when Decant is "
+                "installed again");
     if (plan_discard(o, a))
         return true;
     return plan_do(a, o->claim.finalizer ? DC_ACT_DROP_FINALIZER : DC_ACT_FORGET);

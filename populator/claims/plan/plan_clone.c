@@ -18,20 +18,19 @@ bool plan_not_granted(const struct dc_observed *o, enum dc_phase phase, struct d
     if (!s->clone || s->granted)
         return false;
     const char *instead = s->ungranted ? s->ungranted : "";
-    const char *joint = plan_set(instead) ? ". To do without one, " : "";
+    const char *joint = plan_set(instead) ? ". To clone without one, " : "";
     if (!s->grants_known)
+        plan_report(a, phase, DC_EVENT_WARNING, "CloneNotGranted",
+                    "cloning from namespace %s needs a ReferenceGrant there, and the cluster "
+                    "does not have that kind: install the Gateway API's CRDs or "
+                    "deploy/optional/referencegrant-crd.yaml%s%s",
+                    s->ns, joint, instead);
+    else
         plan_report(
             a, phase, DC_EVENT_WARNING, "CloneNotGranted",
-            "cloning from namespace %s needs a ReferenceGrant there, and the cluster does "
-            "not have that kind: install the Gateway API's, or "
-            "deploy/optional/referencegrant-crd.yaml%s%s",
-            s->ns, joint, instead);
-    else
-        plan_report(a, phase, DC_EVENT_WARNING, "CloneNotGranted",
-                    "namespace %s lets no claim of namespace %s use %s %s: waiting for a "
-                    "ReferenceGrant there, from kind PersistentVolumeClaim in namespace %s%s%s",
-                    s->ns, o->claim.ns, plan_origin_kind(o), s->name, o->claim.ns, joint,
-                    instead);
+            "namespace %s does not allow PVCs in namespace %s to use %s %s: waiting for a "
+            "ReferenceGrant there, from kind PersistentVolumeClaim in namespace %s%s%s",
+            s->ns, o->claim.ns, plan_origin_kind(o), s->name, o->claim.ns, joint, instead);
     return plan_do(a, DC_ACT_REST);
 }
 
@@ -61,19 +60,18 @@ static bool wrong_origin(const struct dc_observed *o, struct dc_action *a)
     if (s->ready && !s->unfilled)
         return false;
     if (s->ready)
-        plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceNotBound",
-            "waiting until claim %s in namespace %s has its data: its volume %s was not "
-            "filled from its source; to clone it as it is, annotate that claim with "
-            "populator.cdi.kubevirt.io/accept-volume=%s",
-            s->name, s->ns, s->volume, s->volume);
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceNotBound",
+                    "waiting until PVC %s in namespace %s has its data: its PV %s was not "
+                    "populated from its source; to clone it as it is, annotate that PVC with "
+                    "populator.cdi.kubevirt.io/accept-volume=%s",
+                    s->name, s->ns, s->volume, s->volume);
     else if (s->snapshot)
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "SnapshotNotReady",
                     "waiting until VolumeSnapshot %s in namespace %s is ready to use%s%.300s",
                     s->name, s->ns, plan_set(s->problem) ? ": " : "", s->problem);
     else
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceNotBound",
-                    "waiting until claim %s in namespace %s is bound to a volume", s->name,
+                    "waiting until PVC %s in namespace %s is bound to a volume", s->name,
                     s->ns);
     return plan_do(a, DC_ACT_REST);
 }
@@ -95,9 +93,9 @@ static const char *find_flaw(const struct dc_observed *o)
     const struct dc_obs_origin *s = &o->origin;
 
     if (s->other_fs)
-        return "the source has another file system";
+        return "the source has a different file system";
     if (s->other_keys)
-        return "the source's StorageClass has other Secrets or encryption settings";
+        return "the source's StorageClass has different Secrets or encryption settings";
     if (o->class.directory_per_namespace)
         return "the volumes of a namespace share a directory, which a restore would overwrite";
     if (o->class.per_tenant &&
@@ -117,10 +115,10 @@ static const char *not_csi(const struct dc_observed *o)
     const struct dc_obs_origin *s = &o->origin;
 
     if (!plan_same(s->driver, o->class.provisioner))
-        return plan_set(s->driver) ? "the source is another driver's"
+        return plan_set(s->driver) ? "the source uses a different CSI driver"
                                    : "the source has no CSI driver";
     if (s->block != o->claim.block)
-        return "the source has another volumeMode";
+        return "the source has a different volumeMode";
     const char *flaw = find_flaw(o);
     if (flaw)
         return flaw;
@@ -128,11 +126,11 @@ static const char *not_csi(const struct dc_observed *o)
         (!s->snapshots_known || (!s->snapshot && !plan_set(s->snapshot_class))))
         return s->classless;
     if (s->allocates)
-        return "spec.preallocation asks for all blocks to be allocated";
+        return "spec.preallocation requires all blocks to be allocated";
     if (plan_is_elsewhere(o) && !s->crosses_zones)
         return plan_set(o->claim.selected_node)
                    ? "the source cannot be reached from the pod's node"
-                   : "the source cannot be reached from the node that suits the claim";
+                   : "the source cannot be reached from the node chosen for the PVC";
     return plan_refusal(o);
 }
 
@@ -144,18 +142,16 @@ static bool choose_strategy(const struct dc_observed *o, struct dc_action *a)
     bool copy = s->pinned == DC_STRATEGY_COPY || csi;
 
     if (csi && s->pinned == DC_STRATEGY_CSI) {
-        plan_report(
-            a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
-            "%s %s cannot be cloned by the driver: %s. Leave spec.strategy out to have it "
-            "copied, or use a storage class of the source's driver, and the source's "
-            "volumeMode",
-            plan_origin_kind(o), s->name, csi);
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
+                    "%s %s cannot be cloned by the driver: %s. Remove spec.strategy to let "
+                    "Decant copy it",
+                    plan_origin_kind(o), s->name, csi);
         return plan_do(a, DC_ACT_REST);
     }
     a->strategy = copy ? DC_STRATEGY_COPY : DC_STRATEGY_CSI;
-    a->why = s->pinned != DC_STRATEGY_NONE ? "spec.strategy asks for it"
+    a->why = s->pinned != DC_STRATEGY_NONE ? "spec.strategy requests it"
              : csi                         ? csi
-                                           : "the driver of both volumes can";
+                   : "both volumes use the same CSI driver, which supports cloning";
     return false;
 }
 
@@ -190,13 +186,13 @@ static bool too_small(const struct dc_observed *o, struct dc_action *a)
 
     if (o->claim.request_bytes >= least_bytes(o, s->bytes - s->rounding_bytes))
         return false;
-    plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimTooSmall",
-                "the claim asks for %s, and %s %s has %s%s: recreate the claim with at least "
-                "%llu bytes",
-                dc_size_text(o->claim.request_bytes, has), plan_origin_kind(o), s->name,
-                dc_size_text(s->bytes, holds),
-                s->block != o->claim.block ? ", and the file system itself needs room" : "",
-                (unsigned long long)needed_bytes(o));
+    plan_report(
+        a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimTooSmall",
+        "the PVC requests %s, but %s %s has %s%s: recreate the PVC with at least %llu bytes",
+        dc_size_text(o->claim.request_bytes, has), plan_origin_kind(o), s->name,
+        dc_size_text(s->bytes, holds),
+        s->block != o->claim.block ? ", and the file system itself needs room" : "",
+        (unsigned long long)needed_bytes(o));
     plan_add_error(a, "", PLAN_TOO_SMALL);
     return plan_do(a, DC_ACT_REST);
 }
@@ -215,7 +211,8 @@ bool plan_await_consumer(const struct dc_observed *o, struct dc_action *a)
         return plan_await_new_node(o, a);
     }
     plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "WaitForFirstConsumer",
-                "waiting for a pod that uses the claim, as storage class %s asks",
+                "waiting for a pod that uses the PVC, because StorageClass %s uses "
+                "WaitForFirstConsumer",
                 o->claim.class_name);
     return plan_do(a, DC_ACT_REST);
 }
@@ -226,7 +223,7 @@ static bool is_left_over(const struct dc_observed *o, struct dc_action *a)
     if (!o->copy_source.other && !o->shared_snapshot.other)
         return false;
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "StartingOver",
-                "deleting the snapshot that was made for an earlier source of %s %s",
+                "deleting the snapshot that was taken for an earlier source of %s %s",
                 o->claim.source_kind, o->claim.source_name);
     return o->copy_source.other ? plan_drop_copy_source(o, a)
                                 : plan_drop_snapshot(o, a) || plan_do(a, DC_ACT_REST);
@@ -240,12 +237,11 @@ static bool is_written(const struct dc_observed *o, struct dc_action *a)
     if (s->written)
         plan_report(
             a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceInUse",
-            "claim %s in namespace %s is used by %s: waiting until nothing can write to "
-            "it",
+            "PVC %s in namespace %s is used by %s: waiting until nothing can write to it",
             s->name, s->ns, s->user);
     else if (o->shared_snapshot.spoilt)
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "StartingOver",
-                    "deleting a snapshot of claim %s that was taken while it was in use",
+                    "deleting a snapshot of PVC %s that was taken while it was in use",
                     s->name);
     else
         return false;

@@ -33,8 +33,8 @@ static bool no_pod(const struct dc_observed *o, const char *why, struct dc_actio
 
     if (!o->worker.possible) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "DriverNotDirect",
-                    "%s %s has to be copied (%s), and by a pod, as %s: there is no PodTemplate "
-                    "decant-worker, from which that would be made; apply deploy/worker",
+                    "%s %s has to be copied (%s) by a worker pod, because %s, but there is no "
+                    "PodTemplate decant-worker; apply deploy/worker",
                     plan_origin_kind(o), s->name, a->why, why);
         return plan_do(a, DC_ACT_REST);
     }
@@ -51,12 +51,11 @@ static bool report_elsewhere(const struct dc_observed *o, struct dc_action *a)
     a->from = o->agents.source_node;
     if (plan_set(a->from))
         return false;
-    plan_report(
-        a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceElsewhere",
-        "%s %s cannot be reached from node %s, where the pod of the claim is to run, and no "
-        "decant-node agent is ready on a node that reaches it%s%s: check %s",
-        plan_origin_kind(o), s->name, a->node, plan_set(s->node) ? ", as " : "", s->node,
-        o->agents.name);
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceElsewhere",
+                "%s %s cannot be reached from node %s, where the PVC's pod is scheduled, and "
+                "no decant-node agent is ready on a node that reaches it%s%s: check %s",
+                plan_origin_kind(o), s->name, a->node, plan_set(s->node) ? ", as " : "",
+                s->node, o->agents.name);
     return plan_do(a, DC_ACT_REST);
 }
 
@@ -77,10 +76,11 @@ static bool no_class(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->origin.snapshot || plan_set(o->copy_source.class))
         return false;
-    plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
-                "%s %s has to be copied (%s), and for that a volume is to be made from it: "
-                "create a StorageClass with the source's parameters and reclaimPolicy Delete",
-                plan_origin_kind(o), o->origin.name, a->why);
+    plan_report(
+        a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
+        "%s %s has to be copied (%s), which requires restoring it to a temporary volume: "
+        "create a StorageClass with the source's parameters and reclaimPolicy Delete",
+        plan_origin_kind(o), o->origin.name, a->why);
     return plan_do(a, DC_ACT_REST);
 }
 
@@ -99,17 +99,15 @@ static void await_restore(const struct dc_observed *o, struct dc_action *a)
     const struct dc_obs_copy_source *t = &o->copy_source;
 
     if (plan_set(t->problem))
-        plan_report(
-            a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "ProvisioningFailed",
-            "%s cannot provision a volume of class %s from the snapshot that is to be copied, "
-            "and retries automatically: %.300s",
-            o->origin.driver, t->class, t->problem);
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "ProvisioningFailed",
+                    "%s cannot provision a volume of StorageClass %s from the source snapshot, "
+                    "and retries automatically: %.300s",
+                    o->origin.driver, t->class, t->problem);
     else
-        plan_report(
-            a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "Restoring",
-            "copying %s %s by way of a snapshot (copy: %s): waiting for a volume of class "
-            "%s from it",
-            plan_origin_kind(o), o->origin.name, a->why, t->class);
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "Restoring",
+                    "copying %s %s through a snapshot (copy: %s): waiting for a volume of "
+                    "StorageClass %s to be restored from it",
+                    plan_origin_kind(o), o->origin.name, a->why, t->class);
     if (plan_set(a->from) || a->route.writer == DC_WRITER_TWO_WORKERS)
         a->node = a->from;
     if (t->exists)
@@ -126,10 +124,11 @@ static bool in_use(const struct dc_observed *o, struct dc_action *a)
     if (!plan_set(s->user))
         return false;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceInUse",
-                "claim %s in namespace %s has to be copied (%s) and is used by %s: waiting "
-                "until no pod uses it%s%s",
+                "PVC %s in namespace %s has to be copied (%s) and is used by %s: waiting until "
+                "no pod uses it%s%s",
                 s->name, s->ns, a->why, s->user,
-                named ? "" : "; no snapshot can be copied, as ", named ? "" : s->classless);
+                named ? "" : "; a snapshot cannot be used instead, because ",
+                named ? "" : s->classless);
     return plan_do(a, DC_ACT_REST);
 }
 
@@ -139,7 +138,8 @@ static void await_second_volume(const struct dc_observed *o, struct dc_action *a
     const struct dc_obs_copy_source *t = &o->copy_source;
 
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning",
-                "waiting for a hidden claim by which volume %s can be read", o->origin.volume);
+                "waiting for a temporary PVC through which PV %s can be read",
+                o->origin.volume);
     (void)plan_do(a, t->exists && !t->half ? DC_ACT_REST : DC_ACT_CREATE_SECOND_VOLUME);
 }
 
@@ -163,8 +163,8 @@ static bool await_device_clone(const struct dc_observed *o, struct dc_action *a)
         step == DC_DEVICE_CLONE_REFUSED)
         return false;
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "CloningDevice",
-                "waiting for %s to clone volume %s, so that the pod that copies it is not in "
-                "the way of pods of claim %s",
+                "waiting for %s to clone PV %s, so that the worker pod does not block pods "
+                "that use PVC %s",
                 o->origin.driver, o->origin.volume, o->origin.name);
     a->wait_ms = CLONE_POLL_MS;
     return plan_do(a, step == DC_DEVICE_CLONE_WAIT ? DC_ACT_REST : DC_ACT_CLONE_DEVICE);
@@ -182,11 +182,10 @@ static bool is_second_volume_over(const struct dc_observed *o)
 /* What it holds is not what was to be copied. */
 static bool not_restored(const struct dc_observed *o, struct dc_action *a)
 {
-    plan_report(
-        a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "VolumeNotNew",
-        "Kubernetes bound the hidden claim that is copied from to volume %s, which was not "
-        "made for it: that volume is given back, and a new one is asked for",
-        o->copy_source.volume);
+    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "VolumeNotNew",
+                "Kubernetes bound the source's temporary PVC to the unrelated PV %s; releasing "
+                "that PV and requesting a new one",
+                o->copy_source.volume);
     return plan_drop_copy_source(o, a);
 }
 
@@ -240,18 +239,17 @@ bool plan_copy_spoilt(const struct dc_observed *o, struct dc_action *a)
         read = o->copy_source.second_volume_of;
     }
     if (!s->exists || !s->ready || !plan_same(s->volume, read)) {
-        plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceGone",
-            "claim %s in namespace %s was deleted, or is of another volume, before it was "
-            "copied; starting over when there is one again",
-            s->name, s->ns);
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceGone",
+                    "PVC %s in namespace %s was deleted or replaced before it was copied; "
+                    "starting over when it is available again",
+                    s->name, s->ns);
         return plan_discard(o, a);
     }
     if (!plan_set(s->user))
         return false;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceInUse",
-                "claim %s in namespace %s is used by %s before it was copied; starting over "
-                "when no pod uses it",
+                "PVC %s in namespace %s is used by %s, and the copy is not complete; starting "
+                "over when no pod uses it",
                 s->name, s->ns, s->user);
     return plan_discard(o, a);
 }

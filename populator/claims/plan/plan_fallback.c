@@ -76,7 +76,7 @@ static bool report_stuck(const struct dc_observed *o, const char *what, struct d
 
     if (has_own_volume(o)) {
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "CloneSourceInUse",
-                    "the driver did not %s, and claim %s in namespace %s is used by %s: it is "
+                    "the driver did not %s, and PVC %s in namespace %s is used by %s: it is "
                     "copied when no pod uses it, unless the driver succeeds first: %.200s",
                     what, s->name, s->ns, s->user, get_problem(o));
         return true;
@@ -85,13 +85,13 @@ static bool report_stuck(const struct dc_observed *o, const char *what, struct d
         return false;
     plan_report(
         a, DC_PHASE_Failed, DC_EVENT_WARNING, "CloneRefused",
-        "the driver did not %s: %.300s. The clone resumes if it does after all; else %s", what,
-        get_problem(o),
+        "the driver did not %s: %.300s. The clone resumes if the driver recovers; otherwise %s",
+        what, get_problem(o),
         s->pinned == DC_STRATEGY_CSI
-            ? "leave spec.strategy out to have the source copied"
-            : "check the driver and its sidecars, and that the source's pool has room "
-              "and a storage class with reclaimPolicy Delete; then annotate the claim "
-              "with populator.cdi.kubevirt.io/retry");
+            ? "remove spec.strategy to let Decant copy the source"
+            : "check the driver and its sidecars, and that the source's pool has room and a "
+              "StorageClass with reclaimPolicy Delete; then annotate the PVC with "
+              "populator.cdi.kubevirt.io/retry");
     return true;
 }
 
@@ -104,8 +104,8 @@ const char *plan_refusal(const struct dc_observed *o)
     };
 
     if (plan_must_expand(o) && !o->class.expands)
-        return "the driver restores a snapshot only at its own size, and the storage class "
-               "does not allow volume expansion";
+        return "the driver restores a snapshot only at its own size, and the StorageClass does "
+               "not allow volume expansion";
     return reasons[o->origin.refused];
 }
 
@@ -124,7 +124,7 @@ bool plan_snapshot_refused(const struct dc_observed *o, struct dc_action *a)
 
 bool plan_restore_refused(const struct dc_observed *o, struct dc_action *a)
 {
-    static const char what[] = "restore the snapshot into the claim's storage class";
+    static const char what[] = "restore the snapshot into the PVC's StorageClass";
     const struct dc_obs_origin *s = &o->origin;
     bool resized = s->bytes > 0 && o->hidden.request_bytes > s->bytes;
 
@@ -148,7 +148,7 @@ bool plan_copy_source_refused(const struct dc_observed *o, struct dc_action *a)
         return false;
     if (!o->copy_source.other_class)
         return report_stuck(o, what, a);
-    fall_back(o, DC_REFUSED_NOTHING, what, "another of its storage classes is tried", a);
+    fall_back(o, DC_REFUSED_NOTHING, what, "another of its StorageClasses is tried", a);
     a->next_class = true;
     return plan_drop_copy_source(o, a);
 }
@@ -170,7 +170,7 @@ bool plan_expand(const struct dc_observed *o, struct dc_action *a)
     if (!o->hidden.expands || o->volume.capacity_bytes >= o->claim.request_bytes)
         return false;
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "Expanding",
-                "waiting for %s to expand volume %s from %s to %s", o->class.provisioner,
+                "waiting for %s to expand PV %s from %s to %s", o->class.provisioner,
                 o->hidden.volume_name, dc_size_text(o->volume.capacity_bytes, has),
                 dc_size_text(o->claim.request_bytes, wants));
     if (is_expansion_refused(o, a)) {

@@ -31,16 +31,17 @@ bool plan_report_progress(const struct dc_observed *o, const char *node, struct 
     else if (o->fill.total_bytes > 0 && o->fill.durable_bytes > o->fill.total_bytes &&
              o->claim.block)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling",
-                    "zeroing the volume behind the image: %s of %s are durable",
+                    "zeroing the volume after the image: %s of %s are written and durable",
                     dc_size_text(o->fill.durable_bytes, done),
                     dc_size_text(o->volume.capacity_bytes, total));
     else if (o->fill.total_bytes > 0)
-        plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling", "%s of %s are durable",
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling",
+                    "%s of %s are written and durable",
                     dc_size_text(o->fill.durable_bytes, done),
                     dc_size_text(o->fill.total_bytes, total));
     else
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling",
-                    "filling volume %s on node %s", o->hidden.volume_name, node);
+                    "populating PV %s on node %s", o->hidden.volume_name, node);
     return true;
 }
 
@@ -48,7 +49,7 @@ bool plan_report_progress(const struct dc_observed *o, const char *node, struct 
 static bool source_changed(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "SourceChanged",
-                "the source changed during the fill; starting over: %s", o->fill.message);
+                "the source changed during the import; starting over: %s", o->fill.message);
     return plan_discard(o, a);
 }
 
@@ -85,7 +86,7 @@ static bool attempt_failed(const struct dc_observed *o, struct dc_action *a)
                     "the upload resumes automatically: %s", f->message);
     else
         plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, f->reason,
-                    "the fill resumes automatically after this error on node %s: %s",
+                    "the transfer resumes automatically after this error on node %s: %s",
                     o->writer.node, f->message);
     plan_add_error(a, f->message, f->cause);
     if (plan_must_wait(o, f->at_ms, dc_plan_backoff_ms(o->idle + 1, o->jitter), a))
@@ -107,15 +108,15 @@ bool plan_record_done(const struct dc_observed *o, struct dc_action *a)
 static void report_success(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Filled",
-                "filled and flushed (digest: %s)", o->fill.digest);
+                "populated and flushed (digest: %s)", o->fill.digest);
     if (o->fill.unverified_files > 0)
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_WARNING, "FilesNotVerified",
-                    "filled and flushed, but the store has no checksum for %" PRIu64
+                    "populated and flushed, but the store has no checksum for %" PRIu64
                     " of the files",
                     o->fill.unverified_files);
     if (plan_set(o->fill.message))
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_WARNING, "ContentLeftOut",
-                    "filled and flushed, but parts of the source were left out: %s",
+                    "populated and flushed, but parts of the source were left out: %s",
                     o->fill.message);
 }
 

@@ -79,7 +79,7 @@ bool plan_recover(const struct dc_observed *o, struct dc_action *a)
         return false;
     if (o->hidden.phase != DC_HIDDEN_CLAIM_BOUND) {
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning",
-                    "waiting for the volume that was made to be bound");
+                    "waiting for the provisioned PV to be bound");
         return plan_do(a, o->hidden.awaits ? DC_ACT_BIND_HIDDEN : DC_ACT_REST);
     }
     if (plan_set(o->hidden.populated))

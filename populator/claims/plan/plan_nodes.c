@@ -13,8 +13,8 @@ bool plan_await_new_node(const struct dc_observed *o, struct dc_action *a)
 
     if (!plan_set(g->new_node)) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoNode",
-                    "the claim does not wait for a consumer, but there is no node with driver "
-                    "%s%s that storage class %s allows: check %s%sthe driver's DaemonSet, and "
+                    "the PVC does not wait for a consumer, but there is no node with driver "
+                    "%s%s that StorageClass %s allows: check %s%sthe driver's DaemonSet, and "
                     "allowedTopologies of the class",
                     o->class.provisioner,
                     o->class.direct ? " and a ready decant-node agent" : "",
@@ -27,13 +27,12 @@ bool plan_await_new_node(const struct dc_observed *o, struct dc_action *a)
     if (g->new_scheduled)
         plan_report(
             a, DC_PHASE_Pending, DC_EVENT_PASSING, "WaitForScheduler",
-            "a pod uses the claim: waiting some seconds for the scheduler to choose its node");
+            "a pod uses the PVC: waiting a few seconds for the scheduler to choose its node");
     else
-        plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_NORMAL, "NoAgent",
-            "waiting some seconds for the decant-node agent on node %s, which suits the "
-            "volume best",
-            g->new_node);
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "NoAgent",
+                    "waiting a few seconds for the decant-node agent on node %s, which is the "
+                    "preferred node for the volume",
+                    g->new_node);
     a->wait_ms = g->new_wait_ms;
     return plan_do(a, DC_ACT_REST);
 }
@@ -71,10 +70,10 @@ void plan_add_placement(const struct dc_observed *o, struct dc_action *a)
 
     for (size_t i = 0; o->placed && i < DC_LEN(reasons); i++)
         if (plan_same(was.reason, reasons[i]))
-            plan_report(
-                a, was.phase, was.event, was.reason,
-                "%.500s; fills run only on nodes that spec.workload of the CDI object allows",
-                was.message);
+            plan_report(a, was.phase, was.event, was.reason,
+                        "%.500s; volumes are populated only on nodes that spec.workload of the "
+                        "CDI object allows",
+                        was.message);
 }
 
 /* --- A copy between two nodes --- */
@@ -94,11 +93,10 @@ bool plan_remote_copy(const struct dc_observed *o, struct dc_action *a)
     a->from = o->agents.source_node;
     if (plan_set(a->from))
         return plan_record(o->agents.volume_only_node, o->hidden.generation + 1, a);
-    plan_report(
-        a, DC_PHASE_Filling, DC_EVENT_WARNING, "CloneSourceElsewhere",
-        "no decant-node agent is ready on a node that reaches volume %s, which is to be "
-        "copied to volume %s: check %s",
-        o->hidden.copied, o->hidden.volume_name, o->agents.name);
+    plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "CloneSourceElsewhere",
+                "no decant-node agent is ready on a node that reaches PV %s, which must be "
+                "copied to PV %s: check %s",
+                o->hidden.copied, o->hidden.volume_name, o->agents.name);
     return plan_do(a, DC_ACT_REST);
 }
 
@@ -111,13 +109,13 @@ bool plan_no_exporter(const struct dc_observed *o, struct dc_action *a)
     a->from = o->agents.source_node;
     if (l->gone && plan_set(a->from))
         return plan_record(o->hidden.node, o->hidden.generation + 1, a);
-    plan_report(
-        a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentLost",
-        "waiting for the decant-node agent on node %s, from where volume %s is copied: it "
-        "is not ready; %s",
-        l->node, o->hidden.copied,
-        l->gone ? "bring it back, or delete the claim if that volume is gone with its node"
-                : plan_agent_advice(l->down));
+    plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentLost",
+                "waiting for the decant-node agent on node %s, from which PV %s is copied: it "
+                "is not ready; %s",
+                l->node, o->hidden.copied,
+                l->gone
+                    ? "bring it back, or delete the PVC if the volume was lost with its node"
+                    : plan_agent_advice(l->down));
     return plan_do(a, DC_ACT_REST);
 }
 
@@ -129,11 +127,10 @@ static bool end_waiting(const struct dc_observed *o, struct dc_action *a)
     if (!l->agent || (!plan_set(o->hidden.volume_name) && !o->hidden.awaits))
         return false;
     if (l->lost > 0) {
-        plan_report(
-            a, a->report.phase, DC_EVENT_WARNING, "AgentUnreachable",
-            "the decant-node agent on node %s, which has waited for the upload, does not "
-            "answer; retrying automatically (%s)",
-            l->node, l->message);
+        plan_report(a, a->report.phase, DC_EVENT_WARNING, "AgentUnreachable",
+                    "the decant-node agent on node %s, which was waiting for the upload, does "
+                    "not answer; retrying automatically (%s)",
+                    l->node, l->message);
         if (plan_must_wait(o, l->at_ms, dc_plan_backoff_ms(l->lost, o->jitter), a))
             return true;
     }
@@ -151,19 +148,17 @@ bool plan_end_export(const struct dc_observed *o, struct dc_action *a)
     if (dc_writer_is_pod(o->hidden.route.writer))
         return end_waiting(o, a);
     if (!l->agent) {
-        plan_report(
-            a, a->report.phase, DC_EVENT_WARNING, "AgentLost",
-            "waiting for the decant-node agent on node %s to release volume %s, which was "
-            "copied from there: %s",
-            l->node, o->hidden.copied, plan_agent_advice(l->down));
+        plan_report(a, a->report.phase, DC_EVENT_WARNING, "AgentLost",
+                    "waiting for the decant-node agent on node %s to release PV %s, which was "
+                    "copied from there: %s",
+                    l->node, o->hidden.copied, plan_agent_advice(l->down));
         return plan_do(a, DC_ACT_REST);
     }
     if (l->lost > 0) {
-        plan_report(
-            a, a->report.phase, DC_EVENT_WARNING, "AgentUnreachable",
-            "the decant-node agent on node %s, from where volume %s was copied, does not "
-            "answer; retrying automatically (%s)",
-            l->node, o->hidden.copied, l->message);
+        plan_report(a, a->report.phase, DC_EVENT_WARNING, "AgentUnreachable",
+                    "the decant-node agent on node %s, from which PV %s was copied, does not "
+                    "answer; retrying automatically (%s)",
+                    l->node, o->hidden.copied, l->message);
         if (plan_must_wait(o, l->at_ms, dc_plan_backoff_ms(l->lost, o->jitter), a))
             return true;
     }

@@ -17,7 +17,7 @@ static bool handle_failed(const struct dc_observed *o, struct dc_action *a)
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
                     p->failed_passes
                         ? "starting over, because the error may have been temporary"
-                        : "starting over, as a retry was asked for");
+                        : "starting over, because a retry was requested");
         return plan_start_over(o, a);
     }
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, p->failed_reason, "%s",
@@ -37,24 +37,22 @@ static bool refuse_unfit(const struct dc_observed *o, struct dc_action *a)
 
     if (v->capacity_bytes < o->claim.request_bytes)
         return plan_give_up(a, "VolumeTooSmall",
-                            "the driver made volume %s with %s where the claim asks for %s: it "
-                            "could never be bound; ask for a size that the driver can make",
+                            "the driver provisioned PV %s with %s, but the PVC requests %s, so "
+                            "they cannot be bound; request a size that the driver supports",
                             o->hidden.volume_name, dc_size_text(v->capacity_bytes, has),
                             dc_size_text(o->claim.request_bytes, wants));
     if (v->block != o->claim.block)
-        return plan_give_up(
-            a, "VolumeModeMismatch",
-            "the driver made volume %s with another volumeMode than the claim's: it could "
-            "never "
-            "be bound; recreate the claim with a storage class whose driver can make it",
-            o->hidden.volume_name);
+        return plan_give_up(a, "VolumeModeMismatch",
+                            "the driver provisioned PV %s with a different volumeMode than the "
+                            "PVC's, so they cannot be bound; recreate the PVC with a "
+                            "StorageClass that supports its volumeMode",
+                            o->hidden.volume_name);
     if (!plan_same(v->attributes, o->claim.attributes))
-        return plan_give_up(
-            a, "AttributesClassMismatch",
-            "volume %s has volumeAttributesClassName \"%s\" and the claim asks for \"%s\": it "
-            "could never be bound; recreate the claim with a class that the driver and its "
-            "provisioner know, or without one",
-            o->hidden.volume_name, v->attributes, o->claim.attributes);
+        return plan_give_up(a, "AttributesClassMismatch",
+                            "PV %s has volumeAttributesClassName \"%s\", but the PVC requests "
+                            "\"%s\", so they cannot be bound; recreate the PVC with a class "
+                            "that the driver and its provisioner support",
+                            o->hidden.volume_name, v->attributes, o->claim.attributes);
     return false;
 }
 
@@ -65,20 +63,20 @@ static bool check_bound(const struct dc_observed *o, struct dc_action *a)
 
     if (!v->exists) {
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning",
-                    "waiting for volume %s to appear", p->volume_name);
+                    "waiting for PV %s to appear", p->volume_name);
         return plan_do(a, DC_ACT_REST);
     }
     if (v->deleting) {
         plan_report(
             a, DC_PHASE_Pending, DC_EVENT_WARNING, "VolumeDeleted",
-            "somebody deleted volume %s during the fill; starting over with another one",
+            "PV %s was deleted while it was being populated; starting over with another one",
             p->volume_name);
         return plan_discard(o, a);
     }
     if (!plan_same(v->claim_uid, p->uid)) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "VolumeTaken",
-                    "volume %s was given to another claim (uid %s) during the fill; delete the "
-                    "claim and create it again",
+                    "PV %s was bound to another PVC (uid %s) while it was being populated; "
+                    "delete the PVC and create it again",
                     p->volume_name, plan_set(v->claim_uid) ? v->claim_uid : "none");
         return plan_drop_worker(o, a) || plan_do(a, DC_ACT_REST);
     }
@@ -90,11 +88,10 @@ static bool not_new(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->volume.foreign && !o->volume.returned)
         return false;
-    plan_report(
-        a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "VolumeNotNew",
-        "Kubernetes bound the hidden claim to volume %s, which was not made for it: that "
-        "volume is given back, and a new one is asked for",
-        o->hidden.volume_name);
+    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "VolumeNotNew",
+                "Kubernetes bound the temporary PVC to the unrelated PV %s; releasing that PV "
+                "and requesting a new one",
+                o->hidden.volume_name);
     return plan_start_over(o, a);
 }
 
@@ -130,23 +127,22 @@ bool plan_provision(const struct dc_observed *o, struct dc_action *a)
     if (!p->exists)
         return false;
     if (!p->ours) {
-        plan_report(
-            a, DC_PHASE_Failed, DC_EVENT_WARNING, "HiddenClaimForeign",
-            "a claim named prime-%s exists in the hidden namespace but was not made for "
-            "this claim; an administrator has to delete it",
-            o->claim.uid);
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "HiddenClaimForeign",
+                    "a PVC named prime-%s exists in the volumes namespace but was not created "
+                    "for this PVC; an administrator has to delete it",
+                    o->claim.uid);
         return plan_do(a, DC_ACT_REST);
     }
     if (not_new(o, a))
         return true;
     if (p->deleting) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
-                    "the hidden claim is being deleted; starting over when it is gone");
+                    "the temporary PVC is being deleted; starting over when it is gone");
         return plan_discard(o, a);
     }
     if (p->phase == DC_HIDDEN_CLAIM_LOST) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "VolumeLost",
-                    "volume %s is gone before it was filled; starting over with another one",
+                    "PV %s was deleted before it was populated; starting over with another one",
                     p->volume_name);
         return plan_discard(o, a);
     }
@@ -202,8 +198,8 @@ bool plan_outdated(const struct dc_observed *o, struct dc_action *a)
         return false;
     if (plan_is_source_other(o)) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
-                    "starting over, as %s %s was changed or recreated", o->claim.source_kind,
-                    o->claim.source_name);
+                    "starting over, because %s %s was changed or recreated",
+                    o->claim.source_kind, o->claim.source_name);
         return plan_start_over(o, a);
     }
     if (!is_origin_other(o) && !is_withdrawn(o))
@@ -211,8 +207,8 @@ bool plan_outdated(const struct dc_observed *o, struct dc_action *a)
     /* Whether it is there is not told to who may not have it. */
     if (!plan_not_granted(o, DC_PHASE_Pending, a))
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceGone",
-                    "%s %s in namespace %s was deleted before the claim had its data; starting "
-                    "over when there is one again",
+                    "%s %s in namespace %s was deleted before the PVC was populated; starting "
+                    "over when it exists again",
                     plan_origin_kind(o), o->origin.name, o->origin.ns);
     return plan_start_over(o, a);
 }

@@ -24,26 +24,25 @@ static bool tidy_up(const struct dc_observed *o, struct dc_action *a)
 static void report_populated(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Succeeded, DC_EVENT_NORMAL, "Populated",
-                "volume %s holds the data of %s %s and is bound to the claim",
+                "PV %s contains the data of %s %s and is bound to the PVC",
                 o->claim.volume_name, o->claim.source_kind, o->claim.source_name);
 }
 
 static void report_bound_elsewhere(const struct dc_observed *o, struct dc_action *a)
 {
-    plan_report(
-        a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimBoundElsewhere",
-        "the claim was bound to volume %s, which was not filled from %s %s: delete the claim "
-        "and create it again; look for an Available volume of the same class, or a "
-        "provisioner that ignores dataSourceRef",
-        o->claim.volume_name, o->claim.source_kind, o->claim.source_name);
+    plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimBoundElsewhere",
+                "the PVC was bound to PV %s, which was not populated from %s %s. Check for an "
+                "Available volume of the same class, or a provisioner that ignores "
+                "dataSourceRef, then delete the PVC and create it again",
+                o->claim.volume_name, o->claim.source_kind, o->claim.source_name);
 }
 
 static void report_lost(const struct dc_observed *o, struct dc_action *a)
 {
-    plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimLost",
-                "the claim has lost its volume %s, and what is in it: delete the claim and "
-                "create it again",
-                o->claim.volume_name);
+    plan_report(
+        a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimLost",
+        "the PVC has lost its PV %s and the data on it: delete the PVC and create it again",
+        o->claim.volume_name);
 }
 
 /* The claim is bound to another volume than the hidden claim's, or Lost: nothing is filled for it any more. */
@@ -92,7 +91,7 @@ bool plan_bound(const struct dc_observed *o, struct dc_action *a)
         return false; /* only the claim says so, and its owner may write that */
     if (!v->exists || !u->bind_completed) {
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Rebinding",
-                    "waiting for the cluster to finish binding volume %s", u->volume_name);
+                    "waiting for the cluster to finish binding PV %s", u->volume_name);
         return plan_do(a, DC_ACT_REST);
     }
     report_populated(o, a);
@@ -106,7 +105,7 @@ static bool rebind_volume(const struct dc_observed *o, struct dc_action *a)
 
     if (o->worker.state != DC_WORKER_NONE) {
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "WaitingForWorker",
-                    "filled; waiting until the pod that filled volume %s is gone", volume);
+                    "populated; waiting for the worker pod of PV %s to terminate", volume);
         return plan_drop_worker(o, a);
     }
     /* A worker's attachment may stay for the next pod, unless that needs another access mode. */
@@ -117,14 +116,14 @@ static bool rebind_volume(const struct dc_observed *o, struct dc_action *a)
         return true;
     if ((o->attachment.exists && !plan_keeps_attachment(o)) || others) {
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "WaitingForDetach",
-                    "filled; waiting until the VolumeAttachment of volume %s is gone", volume);
+                    "populated; waiting until the VolumeAttachment of PV %s is gone", volume);
         return plan_detach(o, a) || plan_do(a, DC_ACT_REST);
     }
     /* Only now: while the claim waits for a grant, nothing of ours is in the way of the source's owner. */
     if (plan_not_granted(o, DC_PHASE_Rebinding, a))
         return plan_let_go(o, a);
     plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Rebinding",
-                "filled and flushed (digest: %s); giving volume %s to the claim",
+                "populated and flushed (digest: %s); binding PV %s to the PVC",
                 o->hidden.populated, volume);
     return plan_do(a, DC_ACT_REBIND);
 }
@@ -138,7 +137,7 @@ bool plan_rebind(const struct dc_observed *o, struct dc_action *a)
         return false;
     if (plan_same(v->claim_uid, o->claim.uid)) {
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Rebinding",
-                    "volume %s is the claim's; waiting for the cluster to bind them",
+                    "PV %s is reserved for the PVC; waiting for the cluster to bind them",
                     p->volume_name);
         return plan_do(a, DC_ACT_REST);
     }

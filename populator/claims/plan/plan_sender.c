@@ -17,14 +17,13 @@ bool plan_awaits_upload(const struct dc_observed *o, struct dc_action *a)
 
     if (o->fill.rejected)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "UploadRejected",
-                    "what was sent to Upload %s cannot be used: %s; waiting for another upload",
+                    "the data sent to Upload %s cannot be used: %s; waiting for another upload",
                     name, o->fill.rejected);
     else
-        plan_report(
-            a, DC_PHASE_Filling, DC_EVENT_NORMAL, "WaitingForUpload",
-            "waiting for data: send the image to status.url of Upload %s, with the token "
-            "in the Secret that its status names",
-            name);
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "WaitingForUpload",
+                    "waiting for data: send the image to status.url of Upload %s, with the "
+                    "token from the Secret in status.tokenSecret",
+                    name);
     return plan_do(a, DC_ACT_REST);
 }
 
@@ -41,11 +40,10 @@ static bool replace_agent(const struct dc_observed *o, struct dc_action *a)
 
     if (l->gone || l->down)
         return wait_on(o, o->agents.any_node, a);
-    plan_report(
-        a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentLost",
-        "waiting for the decant-node agent on node %s, which is to take the first bytes "
-        "of the upload: it is not ready; %s",
-        l->node, plan_agent_advice(false));
+    plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentLost",
+                "waiting for the decant-node agent on node %s, which will receive the upload: "
+                "it is not ready; %s",
+                l->node, plan_agent_advice(false));
     return plan_do(a, DC_ACT_REST);
 }
 

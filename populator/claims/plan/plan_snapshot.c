@@ -11,8 +11,8 @@ bool plan_share_snapshot(const struct dc_observed *o, struct dc_action *a)
 
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "Snapshotting",
                 a->strategy == DC_STRATEGY_COPY
-                    ? "copying %s %s by way of a snapshot (copy: %s): waiting for that"
-                    : "cloning %s %s by the driver (csi: %s): waiting for its snapshot",
+                    ? "copying %s %s through a snapshot (copy: %s): waiting for the snapshot"
+                    : "cloning %s %s with the CSI driver (csi: %s): waiting for its snapshot",
                 plan_origin_kind(o), o->origin.name, a->why);
     /* It serves all who wait, or else the next one does. */
     if (h->busy && !h->complete) {

@@ -25,23 +25,21 @@ static bool wrong_claim(const struct dc_observed *o, struct dc_action *a)
     }
     if (plan_set(u->source_ns) && !plan_same(u->source_ns, u->ns)) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "CrossNamespaceSource",
-                    "dataSourceRef.namespace is %s: a source is used from the claim's own "
-                    "namespace only; make it in %s",
+                    "dataSourceRef.namespace is %s, but the source must be in the PVC's own "
+                    "namespace; create it in %s",
                     u->source_ns, u->ns);
         return plan_do(a, DC_ACT_REST);
     }
     if (u->selector) {
-        plan_report(
-            a, DC_PHASE_Failed, DC_EVENT_WARNING, "SelectorUnsupported",
-            "the claim has a selector, and volumes made for a claim cannot be selected: "
-            "recreate the claim without it");
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "SelectorUnsupported",
+                    "the PVC has a selector, which dynamic provisioning does not support: "
+                    "recreate the PVC without it");
         return plan_do(a, DC_ACT_REST);
     }
     if (u->class_name && !plan_set(u->class_name)) {
-        plan_report(
-            a, DC_PHASE_Failed, DC_EVENT_WARNING, "NoDynamicProvisioning",
-            "storageClassName is \"\", which asks for no dynamic provisioning: recreate the "
-            "claim with a storage class, or without the field for the default one");
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "NoDynamicProvisioning",
+                    "storageClassName is \"\", which disables dynamic provisioning: recreate "
+                    "the PVC with a StorageClass");
         return plan_do(a, DC_ACT_REST);
     }
     return false;
@@ -85,12 +83,11 @@ static bool no_node(const struct dc_observed *o, struct dc_action *a)
         return plan_await_new_node(o, a);
     }
     if (!plan_set(selected)) {
-        plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_NORMAL, "WaitForFirstConsumer",
-            "waiting for a pod that uses the claim, as storage class %s asks; to fill it "
-            "before there is one, annotate the claim with "
-            "populator.cdi.kubevirt.io/immediate=true",
-            o->claim.class_name);
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "WaitForFirstConsumer",
+                    "waiting for a pod that uses the PVC, because StorageClass %s uses "
+                    "WaitForFirstConsumer; to populate it right away, annotate the PVC with "
+                    "populator.cdi.kubevirt.io/immediate=true",
+                    o->claim.class_name);
         return plan_do(a, DC_ACT_REST);
     }
     if (plan_leave_deleted_node(o, a))
@@ -155,7 +152,7 @@ static bool probe_failed(const struct dc_observed *o, struct dc_action *a)
                 p->node, p->message);
     if (o->source.backup.wanted)
         plan_report(a, DC_PHASE_Resolving, DC_EVENT_WARNING, p->reason,
-                    "waiting for a backup, and looking again automatically: %s", p->message);
+                    "waiting for a backup, and checking again automatically: %s", p->message);
     plan_add_error(a, p->message, p->cause);
     if (o->source.node_pulls)
         plan_report(
@@ -197,12 +194,12 @@ static bool too_small(const struct dc_observed *o, struct dc_action *a)
     if (o->claim.request_bytes >= least)
         return false;
     plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimTooSmall",
-                "the claim asks for %s, the %s holds %s and needs %s%s: recreate the claim "
+                "the PVC requests %s, but the %s contains %s and needs %s%s: recreate the PVC "
                 "with at least %lluMi",
                 dc_size_text(o->claim.request_bytes, has),
                 o->probe.files > 0 ? "source" : "image", dc_size_text(image, holds),
                 dc_size_text(needed, wants),
-                o->claim.block ? "" : " with the file system itself",
+                o->claim.block ? "" : " including file system overhead",
                 (unsigned long long)(needed / DC_MIB));
     plan_add_error(a, "", PLAN_TOO_SMALL);
     return plan_do(a, DC_ACT_REST);
@@ -225,16 +222,15 @@ static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a
     if (plan_await_marked_volume(o, a))
         return true;
     add_header(o, a);
-    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning", "asking for a volume");
+    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning", "requesting a volume");
     if (o->copy_source.device == DC_DEVICE_CLONE_REFUSED && dc_writer_is_pod(a->route.writer))
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "DeviceShared",
                     DC_PLAN_DEVICE_SHARED, o->origin.name, o->copy_source.problem);
     if (o->agents.new_unusable)
-        plan_report(
-            a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "NodeTainted",
-            "the volume is made for node %s, which is tainted, cordoned or not ready: no "
-            "other node suits the claim, and its pods may need a toleration",
-            a->node);
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "NodeTainted",
+                    "the volume is provisioned on node %s, which is tainted, cordoned or not "
+                    "ready: no other node suits the PVC, and its pods may need a toleration",
+                    a->node);
     if (o->restarts >= DC_PLAN_RESTARTS_MAX && plan_must_wait(o, o->discarded_ms, HOUR_MS, a)) {
         plan_report(
             a, DC_PHASE_Pending, DC_EVENT_WARNING, "TooManyVolumes",
@@ -249,8 +245,7 @@ static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a
     if (o->rejections > 0 && !plan_set(o->claim.selected_node)) {
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "NodeRejected",
                     "%s could not provision a volume on %u nodes in a row; retrying them "
-                    "automatically, "
-                    "next node %s: make room, or use another storage class",
+                    "automatically, next node %s. Check the free capacity of the storage",
                     o->class.provisioner, o->rejections, a->node);
         if (plan_must_wait(o, o->rejected_ms, dc_plan_backoff_ms(o->rejections, o->jitter), a))
             return true;
@@ -275,7 +270,7 @@ static bool add_finalizer(const struct dc_observed *o, struct dc_action *a)
     if (o->claim.announced || !due)
         return plan_do(a, DC_ACT_ADD_FINALIZER);
     plan_report(a, DC_PHASE_Pending, DC_EVENT_PASSING, "WaitForCluster",
-                "waiting for kube-controller-manager to name the provisioner on the claim");
+                "waiting for kube-controller-manager to set the provisioner on the PVC");
     return plan_do(a, DC_ACT_REST);
 }
 
@@ -302,15 +297,16 @@ static bool use_backup(const struct dc_observed *o, struct dc_action *a)
     char has[DC_SIZE_TEXT];
 
     if (plan_set(name) && o->source.backup.block != o->claim.block) {
-        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "InvalidSource",
-                    "in backup %s the volume has volumeMode %s: recreate the claim with that",
-                    name, o->claim.block ? "Filesystem" : "Block");
+        plan_report(
+            a, DC_PHASE_Failed, DC_EVENT_WARNING, "InvalidSource",
+            "in backup %s the volume has volumeMode %s: recreate the PVC with that volumeMode",
+            name, o->claim.block ? "Filesystem" : "Block");
         return plan_do(a, DC_ACT_REST);
     }
     if (o->source.backup.claim_bytes > o->claim.request_bytes) {
         plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "ClaimTooSmall",
-                    "the claim asks for %s, and had grown by the time of backup %s: recreate "
-                    "the claim with at least %lluMi",
+                    "the PVC requests %s, but the volume had grown by the time of backup %s: "
+                    "recreate the PVC with at least %lluMi",
                     dc_size_text(o->claim.request_bytes, has), name,
                     (unsigned long long)((o->source.backup.claim_bytes - 1) / DC_MIB + 1));
         plan_add_error(a, "", PLAN_TOO_SMALL);
@@ -321,12 +317,12 @@ static bool use_backup(const struct dc_observed *o, struct dc_action *a)
         return true;
     if (plan_set(name))
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "BackupChosen",
-                    "the volume gets the data of backup %s", name);
+                    "restoring the volume from backup %s", name);
     else
-        plan_report(
-            a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "StartsEmpty",
-            "no backup at the url of Import %s has ever had this volume, so it starts empty",
-            o->claim.source_name);
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "StartsEmpty",
+                    "no backup at the url of Import %s has ever contained this volume, so it "
+                    "starts empty",
+                    o->claim.source_name);
     return true;
 }
 
@@ -363,18 +359,14 @@ bool plan_misnamed(const struct dc_observed *o, struct dc_action *a)
     if (o->claim.cross_namespace)
         plan_report(
             a, DC_PHASE_Failed, DC_EVENT_WARNING, "DataSourceIgnored",
-            "the claim names its source in dataSourceRef with a namespace, which this "
-            "cluster ignores as a whole: its volume is empty; delete the claim and create it "
-            "again without dataSourceRef.namespace, with a source in %s: a Clone can name "
-            "a claim or snapshot of another namespace",
+            "the volume is empty, because this cluster ignores a dataSourceRef that has a "
+            "namespace; recreate the PVC without dataSourceRef.namespace, with a source in %s. "
+            "A Clone there can reference a PVC or snapshot in another namespace",
             o->claim.ns);
     else
-        plan_report(
-            a, DC_PHASE_Failed, DC_EVENT_WARNING, "DataSourceIgnored",
-            "the claim names its source in dataSource, which Kubernetes ignores for kinds like "
-            "this: its volume is empty; delete the claim and create it again with "
-            "dataSourceRef "
-            "in place of dataSource");
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "DataSourceIgnored",
+                    "the volume is empty, because Kubernetes ignores this kind of source in "
+                    "dataSource; recreate the PVC with dataSourceRef in place of dataSource");
     return plan_do(a, plan_set(o->claim.volume_name) ? DC_ACT_FORGET : DC_ACT_REST);
 }
 
@@ -401,9 +393,10 @@ void dc_plan_import(const struct dc_observed *o, struct dc_action *ret)
         return;
     }
     if (!plan_set(o->agents.any_node)) {
-        plan_report(ret, DC_PHASE_Pending, DC_EVENT_WARNING, "NoAgent",
-                    "no decant-node agent is ready that could read the source: format and size "
-                    "show as soon as one is, or when a worker pod has filled a claim from it");
+        plan_report(
+            ret, DC_PHASE_Pending, DC_EVENT_WARNING, "NoAgent",
+            "no decant-node agent is ready to inspect the source; its format and size are "
+            "reported when one is ready, or when a worker pod has populated a PVC from it");
         plan_add_placement(o, ret);
         return;
     }

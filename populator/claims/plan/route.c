@@ -7,42 +7,39 @@ static bool refuse_class(const struct dc_observed *o, struct dc_action *a)
     const struct dc_obs_class *c = &o->class;
 
     if (!o->claim.class_name) {
-        plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoStorageClass",
-            "the claim has no storageClassName and the cluster gave it no default: mark a "
-            "storage class as the default, or recreate the claim with one");
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoStorageClass",
+                    "the PVC has no storageClassName and the cluster has no default: recreate "
+                    "the PVC with a StorageClass");
         return plan_do(a, DC_ACT_REST);
     }
     if (!c->exists) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "StorageClassNotFound",
-                    "waiting for storage class %s, which does not exist", o->claim.class_name);
+                    "waiting for StorageClass %s, which does not exist", o->claim.class_name);
         return plan_do(a, DC_ACT_REST);
     }
     if (!c->csi && !c->fronted) {
-        plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_WARNING, "NotCSI",
-            "storage class %s uses provisioner %s, for which there is no CSIDriver object: "
-            "install the driver or, if it has no CSI and there is a class %s-decant, recreate "
-            "the claim with that",
-            o->claim.class_name, c->provisioner, o->claim.class_name);
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NotCSI",
+                    "StorageClass %s uses provisioner %s, for which there is no CSIDriver "
+                    "object: install the driver or, if it is not a CSI provisioner and "
+                    "StorageClass %s-decant exists, recreate the PVC with that class",
+                    o->claim.class_name, c->provisioner, o->claim.class_name);
         return plan_do(a, DC_ACT_REST);
     }
     if (plan_set(c->shared) && !c->directory_per_namespace) {
-        plan_report(
-            a, DC_PHASE_Failed, DC_EVENT_WARNING, "SharedStorage",
-            "storage class %s would put the filled volumes of all namespaces into one place "
-            "(%.200s), where they would overwrite and delete each other's data. Recreate the "
-            "claim with a class that has the name of the volume or the claim in that path",
-            o->claim.class_name, c->shared);
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "SharedStorage",
+                    "StorageClass %s would put the populated volumes of all namespaces into "
+                    "one directory (%.200s), where they would overwrite and delete each "
+                    "other's data. Recreate the PVC with a class that includes the name of the "
+                    "PV or the PVC in that path",
+                    o->claim.class_name, c->shared);
         return plan_do(a, DC_ACT_REST);
     }
     if (plan_set(c->secret)) {
-        plan_report(
-            a, DC_PHASE_Failed, DC_EVENT_WARNING, "SecretOfClaim",
-            "storage class %s names Secrets by the claim (%.200s), and volumes to be filled "
-            "are made for another claim: they would get other Secrets, or none. Recreate the "
-            "claim with a class that names them by the claim's namespace or annotations",
-            o->claim.class_name, c->secret);
+        plan_report(a, DC_PHASE_Failed, DC_EVENT_WARNING, "SecretOfClaim",
+                    "StorageClass %s derives Secret names from the PVC (%.200s), so Decant's "
+                    "temporary PVC would get the wrong Secrets. Recreate the PVC with a class "
+                    "that derives them from the PVC's namespace or annotations",
+                    o->claim.class_name, c->secret);
         return plan_do(a, DC_ACT_REST);
     }
     return false;
@@ -56,19 +53,17 @@ static bool lacks_writer(const struct dc_observed *o, struct dc_action *a)
     if (c->direct || o->origin.clone || o->cache.of_clone)
         return false;
     if (!o->worker.possible && o->source.node_pulls) {
-        plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_WARNING, "WorkerTemplateMissing",
-            "Import %s has pullMethod node, which needs a worker pod, and the PodTemplate "
-            "decant-worker does not exist: apply deploy/worker, or use pullMethod pod",
-            o->claim.source_name);
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "WorkerTemplateMissing",
+                    "Import %s has pullMethod node, which needs a worker pod, and the "
+                    "PodTemplate decant-worker does not exist: apply deploy/worker",
+                    o->claim.source_name);
         return plan_do(a, DC_ACT_REST);
     }
     if (!o->worker.possible) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "DriverNotDirect",
-                    "driver %s of storage class %s is not among those that Decant may call "
-                    "(--direct-driver: %s), and there is no PodTemplate decant-worker, from "
-                    "which pods would be made that fill its volumes: list the driver, or apply "
-                    "deploy/worker",
+                    "driver %s of StorageClass %s is not enabled for direct mode "
+                    "(--direct-driver: %s), and there is no PodTemplate decant-worker for "
+                    "worker pods: apply deploy/worker",
                     c->provisioner, o->claim.class_name, o->any_direct);
         return plan_do(a, DC_ACT_REST);
     }
@@ -83,12 +78,11 @@ bool plan_refuse_route(const struct dc_observed *o, struct dc_action *a)
 const char *plan_why_no_agent_copies(const struct dc_observed *o)
 {
     if (!o->class.direct)
-        return "the driver of the claim's storage class is not among those that Decant may "
-               "call "
+        return "the driver of the PVC's StorageClass is not enabled for direct mode "
                "(--direct-driver)";
     if (!o->origin.direct)
-        return "the source's driver is not among those that Decant may call (--direct-driver)";
-    return o->origin.attaches ? "the source's driver has to attach it" : NULL;
+        return "the source's driver is not enabled for direct mode (--direct-driver)";
+    return o->origin.attaches ? "the source's driver requires a VolumeAttachment" : NULL;
 }
 
 static enum dc_writer choose_copier(const struct dc_observed *o)

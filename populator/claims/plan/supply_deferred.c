@@ -7,11 +7,11 @@ static bool ask_volume(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->class.exists) {
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "StorageClassNotFound",
-                    "an upload waits for its volume, and storage class %s does not exist",
+                    "an upload is waiting for its volume, but StorageClass %s does not exist",
                     o->claim.class_name);
         return plan_do(a, DC_ACT_REST);
     }
-    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning", "asking for a volume");
+    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning", "requesting a volume");
     a->provisioner = o->class.provisioner;
     return plan_do(a, DC_ACT_ASK_VOLUME);
 }

@@ -42,7 +42,7 @@ static bool other_node(const struct dc_observed *o, struct dc_action *a)
     if (!plan_set(wanted) || plan_same(wanted, p->node))
         return false;
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "NodeChanged",
-                "the scheduler chose node %s instead of %s; asking for a volume there", wanted,
+                "the scheduler chose node %s instead of %s; requesting a volume there", wanted,
                 p->node);
     return plan_start_over(o, a);
 }
@@ -51,7 +51,7 @@ static bool other_node(const struct dc_observed *o, struct dc_action *a)
 static const char *find_loss(const struct dc_observed *o)
 {
     if (o->hidden.snapshot_gone)
-        return "the snapshot that the volume was to be made from was deleted";
+        return "the source snapshot was deleted";
     if (o->origin.by_volume && o->origin.written)
         return "the source came into use before it was cloned";
     return NULL;
@@ -63,20 +63,20 @@ bool plan_acquire_provisioned(const struct dc_observed *o, struct dc_action *a)
 
     if (p->awaits && o->volume.exists) {
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning",
-                    "waiting for the volume that was made to be bound");
+                    "waiting for the provisioned PV to be bound");
         return plan_do(a, DC_ACT_BIND_HIDDEN);
     }
     const char *loss = find_loss(o);
     if (loss) {
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "StartingOver",
-                    "starting over, as %s", loss);
+                    "starting over, because %s", loss);
         return plan_start_over(o, a);
     }
     if (plan_replace_agents(o, a))
         return true;
     if (o->agents.fill_node_gone) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
-                    "node %s, for which a volume was to be made, is gone; starting over",
+                    "node %s, on which the volume was requested, is gone; starting over",
                     p->node);
         return plan_start_over(o, a);
     }
@@ -91,7 +91,7 @@ bool plan_acquire_provisioned(const struct dc_observed *o, struct dc_action *a)
                     p->problem);
     else
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_PASSING, "Provisioning",
-                    "waiting for %s to provision a volume (hidden claim prime-%s)", driver,
+                    "waiting for %s to provision a volume (temporary PVC prime-%s)", driver,
                     o->claim.uid);
     return plan_do(a, DC_ACT_REST);
 }

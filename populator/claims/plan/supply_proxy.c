@@ -28,8 +28,8 @@ bool plan_await_proxy(const struct dc_observed *o, struct dc_action *a)
     else
         plan_report(
             a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "Provisioning",
-            "waiting for a volume that is made in namespace %s, as its storage class needs; "
-            "if none comes, see why: kubectl -n %s describe pvc %s",
+            "waiting for a volume to be provisioned in namespace %s, as its StorageClass "
+            "requires; if this persists, run: kubectl -n %s describe pvc %s",
             t->ns, t->ns, t->name);
     return plan_do(a, t->state == DC_PROXY_MISSING ? DC_ACT_CREATE_PROXY : DC_ACT_REST);
 }

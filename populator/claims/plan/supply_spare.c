@@ -14,11 +14,11 @@ bool plan_take_spare(const struct dc_observed *o, struct dc_action *a)
         return false;
     if (!o->cache.offered || o->hidden.deleting || plan_is_source_other(o)) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NONE, "StartingOver",
-                    "starting over, as the spare is gone, or %s %s was changed",
+                    "starting over, because the spare volume is gone or %s %s was changed",
                     o->claim.source_kind, o->claim.source_name);
         return plan_start_over(o, a);
     }
     plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Rebinding",
-                "giving spare volume %s to the claim", o->hidden.volume_name);
+                "binding spare PV %s to the PVC", o->hidden.volume_name);
     return plan_do(a, DC_ACT_REBIND);
 }

@@ -11,12 +11,11 @@ bool plan_await_marked_volume(const struct dc_observed *o, struct dc_action *a)
 {
     if (a->route.supply != DC_SUPPLY_STATIC || plan_set(o->class.marked))
         return false;
-    plan_report(
-        a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoMarkedVolume",
-        "waiting for an Available volume of storage class %s that fits the claim and may "
-        "be overwritten; an administrator marks one with: kubectl label pv NAME "
-        "populator.cdi.kubevirt.io/fillable=true",
-        o->claim.class_name);
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoMarkedVolume",
+                "waiting for an Available PV of StorageClass %s that fits the PVC and may be "
+                "overwritten; an administrator can allow that with: kubectl label pv NAME "
+                "populator.cdi.kubevirt.io/fillable=true",
+                o->claim.class_name);
     return plan_do(a, DC_ACT_REST);
 }
 
@@ -29,6 +28,6 @@ bool plan_acquire_static(const struct dc_observed *o, struct dc_action *a)
     if (v->exists && (!plan_set(v->claim_uid) || plan_same(v->claim_uid, o->hidden.uid)))
         return plan_acquire_provisioned(o, a);
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "StartingOver",
-                "starting over, as the marked volume is gone, or another claim has it");
+                "starting over, because the labelled PV was deleted or bound to another PVC");
     return plan_start_over(o, a);
 }

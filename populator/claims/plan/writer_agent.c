@@ -64,15 +64,14 @@ static bool fall_back(const struct dc_observed *o, struct dc_action *a)
     if (!can_fall_back(o))
         return false;
     if (is_refused(o))
-        plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_WARNING, "DirectModeFailed",
-            "the decant-node agent on node %s cannot use CSI driver %s, so a worker pod "
-            "fills another volume: %.400s",
-            o->hidden.node, o->fill.refused_by, o->fill.message);
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "DirectModeFailed",
+                    "the decant-node agent on node %s cannot use CSI driver %s, so a worker "
+                    "pod populates another volume: %.400s",
+                    o->hidden.node, o->fill.refused_by, o->fill.message);
     else if (is_secret_missing(o))
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "DirectModeFailed",
-                    "the CSI driver of volume %s needs a Secret that Decant cannot read, so a "
-                    "worker pod fills another volume: %.400s",
+                    "the CSI driver of PV %s needs a Secret that Decant cannot read, so a "
+                    "worker pod populates another volume: %.400s",
                     o->hidden.volume_name, o->secrets.problem);
     else
         return false;
@@ -83,11 +82,10 @@ static bool fall_back_unreached(const struct dc_observed *o, struct dc_action *a
 {
     if (!can_fall_back(o))
         return false;
-    plan_report(
-        a, DC_PHASE_Pending, DC_EVENT_WARNING, "DirectModeFailed",
-        "no ready decant-node agent runs on a node that can reach volume %s, so a worker "
-        "pod fills another volume",
-        o->hidden.volume_name);
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "DirectModeFailed",
+                "no ready decant-node agent runs on a node that can reach PV %s, so a worker "
+                "pod populates another volume",
+                o->hidden.volume_name);
     return start_over_by_pod(o, a);
 }
 
@@ -98,21 +96,19 @@ static bool await_detach(const struct dc_observed *o, struct dc_action *a)
 {
     if (!plan_set(o->agents.full_node))
         return false;
-    plan_report(
-        a, DC_PHASE_Filling, DC_EVENT_WARNING, "VolumeLimitReached",
-        "node %s has as many volumes attached as %s allows; volume %s is filled when one of "
-        "them is detached: kubectl get volumeattachments",
-        o->agents.full_node, o->class.provisioner, o->hidden.volume_name);
+    plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "VolumeLimitReached",
+                "node %s has as many volumes attached as %s allows; PV %s is populated when "
+                "one of them is detached: kubectl get volumeattachments",
+                o->agents.full_node, o->class.provisioner, o->hidden.volume_name);
     return plan_do(a, DC_ACT_REST);
 }
 
 static bool choose_node(const struct dc_observed *o, struct dc_action *a)
 {
     if (o->agents.stranded) {
-        plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
-            "no node is left that can reach volume %s; starting over with another volume",
-            o->hidden.volume_name);
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
+                    "no node is left that can reach PV %s; starting over with another volume",
+                    o->hidden.volume_name);
         return plan_discard(o, a);
     }
     if (plan_remote_copy(o, a))
@@ -120,10 +116,9 @@ static bool choose_node(const struct dc_observed *o, struct dc_action *a)
     if (!plan_set(o->agents.fit_node)) {
         if (await_detach(o, a) || plan_await_zone(o, a) || fall_back_unreached(o, a))
             return true;
-        plan_report(
-            a, DC_PHASE_Filling, DC_EVENT_WARNING, "NoAgent",
-            "no ready decant-node agent runs on a node that can reach volume %s: check %s",
-            o->hidden.volume_name, o->agents.name);
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "NoAgent",
+                    "no ready decant-node agent runs on a node that can reach PV %s: check %s",
+                    o->hidden.volume_name, o->agents.name);
         return plan_do(a, DC_ACT_REST);
     }
     return plan_record(o->agents.fit_node, o->hidden.generation + 1, a);
@@ -134,8 +129,8 @@ bool plan_replace_agents(const struct dc_observed *o, struct dc_action *a)
     if (!o->agents.retired || o->fill.state == DC_FILL_SUCCEEDED)
         return false;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "AgentLost",
-                "the agents that had this fill on node %s were removed; starting over with "
-                "another volume",
+                "the agents that were populating the volume on node %s were removed; starting "
+                "over with another volume",
                 o->hidden.node);
     return plan_discard(o, a);
 }
@@ -145,28 +140,28 @@ static void report_start(const struct dc_observed *o, struct dc_action *a)
     const struct dc_obs_hidden_claim *p = &o->hidden;
 
     if (plan_set(o->export.node))
-        plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
-                    "copying volume %s on node %s to volume %s on node %s (copy, from node to "
-                    "node: %s)",
-                    p->copied, o->export.node, p->volume_name, p->node, p->why);
+        plan_report(
+            a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
+            "copying PV %s on node %s to PV %s on node %s (copy, from node to node: %s)",
+            p->copied, o->export.node, p->volume_name, p->node, p->why);
     else if (p->strategy == DC_STRATEGY_COPY)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
-                    "copying volume %s to volume %s on node %s (copy: %s)", p->copied,
-                    p->volume_name, p->node, p->why);
+                    "copying PV %s to PV %s on node %s (copy: %s)", p->copied, p->volume_name,
+                    p->node, p->why);
     else if (p->deferred) /* what it waits for is said as soon as it does */
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling",
-                    "having the agent on node %s wait for the upload", p->node);
+                    "asking the agent on node %s to wait for the upload", p->node);
     else /* without a volume it only waits, and says so at once */
         plan_report(a, DC_PHASE_Filling, a->later ? DC_EVENT_NONE : DC_EVENT_PASSING, "Filling",
-                    "filling volume %s on node %s", p->volume_name, p->node);
+                    "populating PV %s on node %s", p->volume_name, p->node);
 }
 
 /* The volume came when somebody sent, and the provisioner need not have heeded where. The sender is told where to go on. */
 static bool follow_volume(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "NodeChanged",
-                "volume %s was made where node %s cannot reach it: the upload goes to another "
-                "node, with the new token that its Secret will hold",
+                "PV %s was provisioned where node %s cannot reach it: the upload goes to "
+                "another node, with a new token in its Secret",
                 o->hidden.volume_name, o->hidden.node);
     if (o->fill.state == DC_FILL_UNKNOWN && plan_cancel_fill(o, a))
         return true;
@@ -177,7 +172,7 @@ static bool follow_volume(const struct dc_observed *o, struct dc_action *a)
 static bool replace_waiting(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
-                "node %s, where an agent waited for the upload, is gone; starting over on "
+                "node %s, where an agent was waiting for the upload, is gone; starting over on "
                 "another one",
                 o->hidden.node);
     return plan_start_over(o, a);
@@ -195,8 +190,8 @@ static bool start_fill(const struct dc_observed *o, struct dc_action *a)
         plan_report(
             a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentLost",
             "waiting for the decant-node agent on node %s, which %s%s: it is not ready; %s",
-            p->node, p->deferred ? "waits for the upload" : "fills volume ", p->volume_name,
-            plan_agent_advice(o->agents.fill_node_down));
+            p->node, p->deferred ? "is waiting for the upload" : "is populating PV ",
+            p->volume_name, plan_agent_advice(o->agents.fill_node_down));
         return plan_do(a, DC_ACT_REST);
     }
     if (plan_no_exporter(o, a))
@@ -228,8 +223,8 @@ static bool cancel_detached(const struct dc_observed *o, struct dc_action *a)
     if (!t->needed || (t->exists && !t->deleting))
         return false;
     plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "Detached",
-                "somebody deleted the VolumeAttachment of volume %s during the fill; stopping, "
-                "then resuming with a new one",
+                "the VolumeAttachment of PV %s was deleted during the transfer; stopping, then "
+                "resuming with a new one",
                 o->hidden.volume_name);
     a->node = o->hidden.node;
     a->generation = o->hidden.generation;

@@ -32,17 +32,17 @@ static bool count_lost(const struct dc_observed *o, const char *reason, const ch
                        struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, reason,
-                "the pod that filled is lost, another one resumes automatically: %s", message);
+                "the worker pod was lost; a new one resumes automatically: %s", message);
     return record_next(o, a);
 }
 
 static bool count_deleted(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->worker.shared)
-        return count_lost(o, "WorkerDeleted", "the pod was deleted during the fill", a);
+        return count_lost(o, "WorkerDeleted", "the pod was deleted during the transfer", a);
     plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "WorkerNotShared",
-                "volume %s is filled by a pod of its own from here on: the last one filled the "
-                "volumes of other claims, too, which do not wait for this one",
+                "PV %s gets its own worker pod, so that it does not delay the other PVCs that "
+                "shared the previous one",
                 o->hidden.volume_name);
     return record_next(o, a);
 }
@@ -61,7 +61,7 @@ static bool handle_lost(const struct dc_observed *o, struct dc_action *a)
         return count_deleted(o, a);
     }
     plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "WaitingForWorker",
-                "waiting until the last pod that was to fill volume %s is gone",
+                "waiting for the previous worker pod of PV %s to terminate",
                 o->hidden.volume_name);
     return plan_drop_worker(o, a);
 }
@@ -72,23 +72,22 @@ static bool create_worker(const struct dc_observed *o, struct dc_action *a)
     const struct dc_obs_worker *w = &o->worker;
 
     if (o->agents.stranded) {
-        plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
-            "no node is left that can reach volume %s; starting over with another volume",
-            p->volume_name);
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
+                    "no node is left that can reach PV %s; starting over with another volume",
+                    p->volume_name);
         return plan_discard(o, a);
     }
     if (plan_await_slot(o, a))
         return true;
     if (!w->possible) {
         plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "WorkerTemplateMissing",
-                    "waiting for PodTemplate decant-worker, from which the pod is made that "
-                    "fills volume %s: apply deploy/worker",
+                    "waiting for PodTemplate decant-worker, which is required to populate PV "
+                    "%s: apply deploy/worker",
                     p->volume_name);
         return plan_do(a, DC_ACT_REST);
     }
     plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "WorkerStarting",
-                "starting a pod that fills volume %s", p->volume_name);
+                "starting a worker pod to populate PV %s", p->volume_name);
     if (p->generation > 1 && !w->shared &&
         plan_must_wait(o, w->ended_ms, dc_plan_backoff_ms(o->idle + 1, o->jitter), a))
         return true;
@@ -102,19 +101,19 @@ static bool await_worker(const struct dc_observed *o, struct dc_action *a)
 
     if (w->outdated) {
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "WorkerOutdated",
-                    "PodTemplate decant-worker was changed before the pod that fills volume %s "
-                    "ran: making another one",
+                    "PodTemplate decant-worker was changed before the worker pod of PV %s "
+                    "started; recreating the pod",
                     o->hidden.volume_name);
         return plan_drop_worker(o, a);
     }
     if (plan_set(w->reason))
-        plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, w->reason,
-                    "the pod that is to fill volume %s does not run; the cluster retries "
-                    "automatically: %.400s",
-                    o->hidden.volume_name, w->message);
+        plan_report(
+            a, DC_PHASE_Filling, DC_EVENT_WARNING, w->reason,
+            "the worker pod of PV %s is not running; the cluster retries automatically: %.400s",
+            o->hidden.volume_name, w->message);
     else
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "WorkerStarting",
-                    "starting a pod that fills volume %s", o->hidden.volume_name);
+                    "starting a worker pod to populate PV %s", o->hidden.volume_name);
     return plan_do(a, DC_ACT_REST);
 }
 
@@ -140,13 +139,13 @@ static bool start_fill(const struct dc_observed *o, struct dc_action *a)
 
     if (f->lost > SILENT_MAX) {
         wait_ms = dc_plan_backoff_ms(f->lost - SILENT_MAX, o->jitter);
-        plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "WorkerUnreachable",
-                    "the pod on node %s that fills volume %s does not answer; retrying "
-                    "automatically%s (%s)",
-                    o->worker.node, o->hidden.volume_name,
-                    o->worker.down ? "; if that node is gone for good, delete its Node object"
-                                   : "",
-                    f->message);
+        plan_report(
+            a, DC_PHASE_Filling, DC_EVENT_WARNING, "WorkerUnreachable",
+            "the worker pod on node %s that populates PV %s does not answer; retrying "
+            "automatically%s (%s)",
+            o->worker.node, o->hidden.volume_name,
+            o->worker.down ? "; if that node is permanently gone, delete its Node object" : "",
+            f->message);
     }
     if (f->lost > 0 && plan_must_wait(o, f->at_ms, wait_ms, a))
         return true;
@@ -154,14 +153,14 @@ static bool start_fill(const struct dc_observed *o, struct dc_action *a)
         return true;
     if (f->lost == 0 && o->hidden.strategy == DC_STRATEGY_COPY)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
-                    "copying %s %s to volume %s by a pod on node %s (copy%s: %s)",
+                    "copying %s %s to PV %s with a worker pod on node %s (copy%s: %s)",
                     plan_origin_kind(o), o->origin.name, o->hidden.volume_name, o->worker.node,
                     o->hidden.route.writer == DC_WRITER_TWO_WORKERS ? ", from node to node"
                                                                     : "",
                     o->hidden.why);
     else if (f->lost == 0)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
-                    "filling volume %s on node %s", o->hidden.volume_name, o->worker.node);
+                    "populating PV %s on node %s", o->hidden.volume_name, o->worker.node);
     a->node = o->worker.node;
     a->generation = o->hidden.generation;
     return plan_do(a, DC_ACT_START_FILL);
