@@ -20,7 +20,7 @@
 /* Level, its word, and what it means. */
 #define CLI_LEVELS(X)                                                 \
     X(OK, "ok", "as it should be")                                    \
-    X(NOTE, "note", "works, but somebody should know")                \
+    X(NOTE, "note", "works, but needs attention")                     \
     X(SKIPPED, "skip", "could not be checked with these permissions") \
     X(WRONG, "wrong", "does not work")
 enum cli_level {

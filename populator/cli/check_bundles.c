@@ -31,7 +31,7 @@ static void check_bundle(const json_t *driver, const json_t *pods, struct cli_fi
     }
     if (n == 0)
         cli_add_finding(f, CLI_WRONG, TOPIC, PAGE,
-                        "driver %s names bundle %s, but no pod in that namespace has the "
+                        "driver %s references bundle %s, but no pod in that namespace has the "
                         "label " DC_LABEL_BUNDLE "=%s",
                         dc_name(driver), bundle, strchr(bundle, '/') + 1);
     else if (ready > 0)

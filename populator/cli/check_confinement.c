@@ -75,12 +75,12 @@ void cli_check_confinement(const struct cli_observation *s, struct cli_findings 
         add_agent(groups, pod, &s->confinement[i]);
     }
     if (groups[WHOLE].n > 0)
-        cli_add_finding(f, CLI_OK, TOPIC, NULL, "%zu of %zu agents confine them with all parts",
+        cli_add_finding(f, CLI_OK, TOPIC, NULL, "%zu of %zu agents use the complete sandbox",
                         groups[WHOLE].n, n);
     if (groups[LACKING].n > 0)
         cli_add_finding(f, CLI_NOTE, TOPIC,
-                        "deploy/docs/reference/sandbox.md says what each part needs",
-                        "%zu of %zu agents lack parts of the confinement; on node %s: %.80s",
+                        "see deploy/docs/reference/sandbox.md for what each part requires",
+                        "%zu of %zu agents lack parts of the sandbox; on node %s: %.80s",
                         groups[LACKING].n, n, groups[LACKING].node, groups[LACKING].detail);
     if (groups[UNCONFINED].n > 0)
         cli_add_finding(f, CLI_NOTE, TOPIC,
@@ -89,7 +89,7 @@ void cli_check_confinement(const struct cli_observation *s, struct cli_findings 
                         groups[UNCONFINED].n, n);
     if (groups[SILENT].n > 0)
         cli_add_finding(f, CLI_SKIPPED, TOPIC,
-                        "their metric decant_node_confinement has the parts",
+                        "check their metric decant_node_confinement instead",
                         "%zu of %zu agents could not be asked; on node %s: %s",
                         groups[SILENT].n, n, groups[SILENT].node, groups[SILENT].detail);
 }

@@ -26,7 +26,7 @@ bool cli_usable(const struct cli_question *q, const char *topic, const char *wha
         return true;
     if (q->answer == DC_KUBE_NOT_FOUND) {
         if (advice)
-            cli_add_finding(f, CLI_WRONG, topic, advice, "%s is not there", what);
+            cli_add_finding(f, CLI_WRONG, topic, advice, "%s does not exist", what);
     } else if (q->answer == DC_KUBE_DENIED) {
         cli_add_finding(f, CLI_SKIPPED, topic, NULL, "%s: access denied: %s", what, q->err.msg);
     } else {
@@ -110,8 +110,7 @@ void cli_check_namespaces(const struct cli_observation *s, struct cli_findings *
     bool volumes = namespace_is_well(s, CLI_NS_VOLUMES, s->volumes_ns, f);
 
     if (system && volumes)
-        cli_add_finding(f, CLI_OK, "namespaces", NULL, "%s and %s are there", s->ns,
-                        s->volumes_ns);
+        cli_add_finding(f, CLI_OK, "namespaces", NULL, "%s and %s exist", s->ns, s->volumes_ns);
 }
 
 /* --- What the accounts may do, as the API server says --- */
@@ -285,14 +284,16 @@ void cli_check_rights(const struct cli_observation *s, struct cli_findings *f)
     size_t good = 0;
 
     for (size_t i = 0; i < s->rights.n; i++) {
-        if (!cli_usable(&s->right[i], "rights", "what the accounts may do", NULL, f))
+        if (!cli_usable(&s->right[i], "rights", "the permissions of the ServiceAccounts", NULL,
+                        f))
             return; /* one of all is reported: the others have the same reason */
         check_one(s, i, &good, f);
     }
     if (good == s->rights.n)
         cli_add_finding(
             f, CLI_OK, "rights", NULL,
-            "the accounts have what they need, and %s has none that it must not have", AGENT);
+            "the ServiceAccounts have the permissions they need, and %s has no forbidden ones",
+            AGENT);
 }
 
 /* --- The certificates by which controller and agents know each other --- */
@@ -301,11 +302,10 @@ void cli_check_rights(const struct cli_observation *s, struct cli_findings *f)
 #define LATE(life_s) ((life_s) / 6)
 #define MANAGED_BY   DC_KUBE_GROUP "/managed-by"
 
-#define OURS "the leading controller creates and renews it: its log says what it lacks"
-#define THEIRS                                                                                \
-    "it was supplied by an administrator: deploy/certs makes new ones, or delete the Secret " \
-    "and the "                                                                                \
-    "controller makes one"
+#define OURS "the leading controller creates and renews it; check its log for errors"
+#define THEIRS                                                                               \
+    "it was supplied by an administrator: renew it with deploy/certs, or delete the Secret " \
+    "to let the controller create one"
 
 #define CONTROLLER "decant-controller-tls"
 #define NODE       "decant-node-tls"
@@ -349,7 +349,7 @@ static void check_dates(const struct dc_x509 *cert, const char *name, const char
                         "the certificate in Secret %s is not valid before %s", name, at);
     } else {
         cli_add_finding(f, late ? CLI_NOTE : CLI_OK, "tls", late ? advice : NULL,
-                        "the certificate of %s in Secret %s is good for %s, until %s",
+                        "the certificate of %s in Secret %s is valid for %s, until %s",
                         cert->name, name, cli_age_text(left_s, age), at);
     }
 }
@@ -390,8 +390,8 @@ static void check_trust(const char *who, const char *ca, const char *whom, const
 {
     if (ca && cert && !dc_x509_signed_by(cert, ca))
         cli_add_finding(f, CLI_WRONG, "tls", THEIRS,
-                        "%s trust nothing that %s has: ca.crt has not signed tls.crt in %s",
-                        who, whom, secrets);
+                        "%s do not trust %s: ca.crt has not signed tls.crt in %s", who, whom,
+                        secrets);
 }
 
 void cli_check_tls(const struct cli_observation *s, struct cli_findings *f)

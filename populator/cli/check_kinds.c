@@ -110,8 +110,8 @@ static bool check_crd(const struct cli_observation *s, enum dc_kube_kind kind, c
         cli_add_finding(f, CLI_WRONG, "crds", advice, "%s is not established", what);
     else if (missing)
         cli_add_finding(f, CLI_WRONG, "crds", advice,
-                        "%s is of another version of Decant: it lacks fields, such as %s", what,
-                        missing);
+                        "%s is from another version of Decant: it lacks fields, such as %s",
+                        what, missing);
     else
         return true;
     return false;
@@ -165,9 +165,9 @@ static void check_part(const struct cli_observation *s, size_t i, const json_t *
         return;
     else if (crd == DC_KUBE_NOT_FOUND &&
              (has_roles || is_in_group(part->kind, DC_PROTECTION_GROUP)))
-        cli_add_finding(f, has_roles ? CLI_WRONG : CLI_NOTE, "controller",
-                        advise_on_crd(s, part->kind),
-                        "controller %s is off: CRD %s is not there", part->controller, name);
+        cli_add_finding(
+            f, has_roles ? CLI_WRONG : CLI_NOTE, "controller", advise_on_crd(s, part->kind),
+            "controller %s is off: CRD %s is not installed", part->controller, name);
     else if (crd == DC_KUBE_DONE && !has_roles)
         cli_add_finding(f, CLI_NOTE, "controller",
                         "if you want this kind served, install its roles",
@@ -198,7 +198,7 @@ void cli_check_parts(const struct cli_observation *s, struct cli_findings *f)
 
     json_array_foreach (disabled, i, name)
         cli_add_finding(f, CLI_NOTE, "controller", NULL,
-                        "controller %s is off: " DISABLE " names it", json_string_value(name));
+                        "controller %s is off: " DISABLE " lists it", json_string_value(name));
     if (is_disabled(s, DC_KUBE_VOLUMEEXPORT))
         cli_add_finding(f, CLI_OK, "controller", NULL,
                         "installed without snapshots, restores, exports and backups");
@@ -242,13 +242,13 @@ void cli_check_webhooks(const struct cli_observation *s, struct cli_findings *f)
         cli_add_finding(f, CLI_WRONG, "webhooks", REMOVE,
                         "webhook " DC_UPLOAD_WEBHOOK
                         " is left over: Decant serves no DataVolumes, and it rejects or "
-                        "changes claims with CDI's annotations");
+                        "changes PVCs with CDI's annotations");
     else if (has_hooks && lacks_authority(hooks->body))
         cli_add_finding(f, CLI_WRONG, "webhooks",
                         "the controller uploadtargets sets it, unless you have supplied Secret "
                         "decant-upload-tls",
                         "webhook " DC_UPLOAD_WEBHOOK
-                        " has no caBundle, so it rejects claims with CDI's annotations");
+                        " has no caBundle, so it rejects PVCs with CDI's annotations");
     if (has_api && (is_left || !dc_json_has_condition(api->body, "Available")))
         cli_add_finding(f, CLI_WRONG, "webhooks",
                         is_left ? REMOVE : "kubectl describe apiservice " DC_UPLOAD_API_SERVICE,

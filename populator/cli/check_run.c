@@ -100,14 +100,15 @@ static void report_controller_pods(const struct cli_observation *s, struct cli_f
 void cli_check_controller(const struct cli_observation *s, struct cli_findings *f)
 {
     const struct cli_question *q = &s->object[CLI_LEASE];
-    dc_autofree char *logs = dc_asprintf(
-        "kubectl logs -n %s -l app.kubernetes.io/name=decant-controller says why; if this "
-        "machine's clock is wrong, that may be all",
-        s->ns);
+    dc_autofree char *logs =
+        dc_asprintf("kubectl logs -n %s -l app.kubernetes.io/name=decant-controller shows why; "
+                    "a wrong clock on this machine also causes this result",
+                    s->ns);
     char what[300], age[CLI_AGE_TEXT];
 
     (void)snprintf(what, sizeof what, "Lease %s/decant-controller", s->ns);
-    if (cli_usable(q, "controller", what, "no controller has ever led: is one running?", f)) {
+    if (cli_usable(q, "controller", what,
+                   "no controller has ever become the leader; check that one is running", f)) {
         const char *holder = dc_json_text_or_empty(q->body, "spec.holderIdentity");
         int64_t stale = cli_lease_stale_ms(q->body, s->now_ms), renewed_ms = s->now_ms;
 
@@ -220,7 +221,7 @@ static void report_no_agent(const struct cli_observation *s, struct cli_findings
                     s->ns);
 
     cli_add_finding(f, CLI_WRONG, "agents", refused ? allow : cli_install_advice(s),
-                    "no agent is ready: nothing can be filled");
+                    "no agent is ready: nothing can be populated");
 }
 
 /* Whether a node is well; one that is down is none of ours. */
@@ -230,10 +231,10 @@ static bool check_node(const struct cli_observation *s, const json_t *node, size
     const char *name = dc_json_text_or_empty(node, "metadata.name");
     const struct agent_sets sets = count_agent_sets(s);
     const json_t *pod = agent_on(s->list[CLI_PODS].body, name);
-    dc_autofree char *advice = dc_asprintf("kubectl describe daemonset -n %s decant-node; "
-                                           "volumes of this node's own disks cannot be "
-                                           "filled",
-                                           s->ns);
+    dc_autofree char *advice =
+        dc_asprintf("kubectl describe daemonset -n %s decant-node; volumes on this node's "
+                    "local disks cannot be populated",
+                    s->ns);
 
     if (!dc_json_has_condition(node, "Ready")) {
         (*down)++;
@@ -260,8 +261,9 @@ void cli_check_agents(const struct cli_observation *s, struct cli_findings *f)
         return;
     if (has_only_workers(s)) {
         cli_add_finding(
-            f, CLI_OK, "agents", NULL, "none are installed: worker pods fill all volumes%s",
-            json_array_size(s->list[CLI_BUNDLE_PODS].body) > 0 ? " but those of bundles" : "");
+            f, CLI_OK, "agents", NULL, "none are installed: worker pods populate all volumes%s",
+            json_array_size(s->list[CLI_BUNDLE_PODS].body) > 0 ? " except those of bundles"
+                                                               : "");
         return;
     }
     json_array_foreach (s->list[CLI_NODES].body, i, node)
@@ -380,10 +382,9 @@ static bool check_pod(const struct cli_observation *s, const char *driver,
     if (pod ? dc_json_has_condition(pod, "Ready") : !is_registered(s, driver, node))
         return true;
     dc_autofree char *advice =
-        pod ? dc_asprintf(
-                  "kubectl describe pod -n %s %s; until it runs no volume of the driver "
-                  "can be filled or mounted there",
-                  ns, dc_json_text_or_empty(pod, "metadata.name"))
+        pod ? dc_asprintf("kubectl describe pod -n %s %s; until it runs no volume of the "
+                          "driver can be populated or mounted there",
+                          ns, dc_json_text_or_empty(pod, "metadata.name"))
             : dc_asprintf("kubectl describe daemonset -n %s %s", ns,
                           dc_json_text_or_empty(daemonset, "metadata.name"));
     if (pod) {
@@ -425,7 +426,7 @@ static bool is_silent(const struct cli_observation *s, const char *driver,
 
         if (!is_cause(driver, error))
             continue;
-        cli_add_finding(f, CLI_WRONG, "plugins", NULL, "driver %s: claim %s/%s on node %s: %s",
+        cli_add_finding(f, CLI_WRONG, "plugins", NULL, "driver %s: PVC %s/%s on node %s: %s",
                         driver, dc_json_text_or_empty(population, "metadata.namespace"),
                         dc_json_text_or_empty(population, "metadata.name"),
                         dc_json_text_or_empty(population, "status.node"),
@@ -446,7 +447,7 @@ static bool check_driver(const struct cli_observation *s, const char *driver,
         !is_registered(s, driver, NULL)) {
         cli_add_finding(
             f, CLI_WRONG, "plugins",
-            "start the driver's node plugin; kubectl get csinodes says where it is known",
+            "start the driver's node plugin; kubectl get csinodes shows where it is registered",
             "driver %s: its node plugin is registered on no node", driver);
         return false;
     }

@@ -65,35 +65,33 @@ static bool check_worker(const struct cli_observation *s, const char *class, con
         return true;
     }
     if (template->answer == DC_KUBE_DENIED || template->answer == DC_KUBE_UNKNOWN) {
-        cli_add_finding(
-            f, CLI_SKIPPED, "drivers", NULL,
-            "class %s: agents may not call driver %s, and whether worker pods fill its "
-            "claims cannot be seen: %s",
-            class, driver, template->err.msg);
+        cli_add_finding(f, CLI_SKIPPED, "drivers", NULL,
+                        "class %s: agents may not call driver %s, and whether worker pods "
+                        "populate its PVCs cannot be checked: %s",
+                        class, driver, template->err.msg);
         return true;
     }
     dc_autofree char *advice =
-        dc_asprintf("apply deploy/worker, so that worker pods fill them; or add %s=%s to the "
-                    "controller's args, if its node plugin is on the nodes",
+        dc_asprintf("apply deploy/worker, so that worker pods populate them; or add %s=%s to "
+                    "the controller's args, if its node plugin is on the nodes",
                     OPTION, driver);
-    cli_add_finding(
-        f, CLI_NOTE, "drivers", advice,
-        "class %s: agents may not call driver %s and there are no worker pods, so its "
-        "claims cannot be filled",
-        class, driver);
+    cli_add_finding(f, CLI_NOTE, "drivers", advice,
+                    "class %s: agents may not call driver %s and there are no worker pods, so "
+                    "its PVCs cannot be populated",
+                    class, driver);
     return false;
 }
 
 static void add_direct_class(const char *name, const char *driver, struct cli_findings *f)
 {
     dc_autofree char *advice =
-        dc_asprintf("prove it: kubectl decant doctor --storage-class %s", name);
+        dc_asprintf("test it: kubectl decant doctor --storage-class %s", name);
 
     if (dc_driver_traits(driver)->serves_agents && !dc_driver_traits(driver)->was_run)
-        cli_add_finding(
-            f, CLI_NOTE, "drivers", advice,
-            "class %s: driver %s; its direct mode rests on reading its source alone", name,
-            driver);
+        cli_add_finding(f, CLI_NOTE, "drivers", advice,
+                        "class %s: driver %s; direct mode is enabled based on its source code, "
+                        "and is untested",
+                        name, driver);
     else
         cli_add_finding(f, CLI_OK, "drivers", NULL, "class %s: driver %s", name, driver);
 }
@@ -171,30 +169,33 @@ static bool check_class(const struct cli_observation *s, const json_t *class,
     check_settings(class, f);
     cli_check_trait_annotations(class, f);
     if (dc_class_names_claim(class, shared, sizeof shared)) {
-        cli_add_finding(
-            f, CLI_NOTE, "drivers", "name Secrets by the claim's namespace or annotations",
-            "class %s: its claims are neither filled nor backed up (%s)", name, shared);
+        cli_add_finding(f, CLI_NOTE, "drivers",
+                        "derive Secret names from the PVC's namespace or annotations",
+                        "class %s: its PVCs are neither populated nor backed up (%s)", name,
+                        shared);
         return false;
     }
     if (dc_class_shares_storage(class, shared, sizeof shared) &&
         dc_class_mixes_namespaces(class)) {
         cli_add_finding(f, CLI_NOTE, "drivers",
-                        "use a class that has the name of the volume or the claim in that path",
-                        "class %s: its claims are not filled, as all would get one place (%s)",
+                        "use a class that includes the name of the PV or the PVC in that path",
+                        "class %s: its PVCs are not populated, because they would all share "
+                        "one directory (%s)",
                         name, shared);
         return false;
     }
     if (dc_class_behind(dc_json_find(s->list[CLI_CLASSES].body, "metadata.name",
                                      dc_front_name(name, front)))) {
         cli_add_finding(f, CLI_OK, "drivers", NULL,
-                        "class %s has no CSI driver: claims with a source name class %s", name,
-                        front);
+                        "class %s has no CSI driver: PVCs with a source must use class %s",
+                        name, front);
         return check_worker(s, front, driver, f);
     }
     if (!has_driver(s->list[CLI_DRIVERS].body, driver)) {
         cli_add_finding(
             f, CLI_NOTE, "drivers",
-            "install the driver; a class without CSI gets a front class from the controller",
+            "install the driver; for a provisioner without CSI, the controller creates a "
+            "companion StorageClass (front class)",
             "class %s: there is no CSIDriver %s, so it is not a CSI driver or is not installed",
             name, driver);
         return false;
@@ -222,15 +223,14 @@ void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f)
     if (good == 0)
         cli_add_finding(
             f, CLI_WRONG, "drivers",
-            "install a CSI driver with a StorageClass, as deploy/csi, and let worker pods "
-            "fill its volumes, by deploy/worker, or agents, by " OPTION,
-            "there is no storage class whose claims can be filled");
+            "install a CSI driver with a StorageClass, such as deploy/csi; then apply "
+            "deploy/worker for worker pods, or enable direct mode with " OPTION,
+            "there is no StorageClass whose PVCs can be populated");
     if (s->object[CLI_DEPLOYMENT].answer != DC_KUBE_DONE)
-        cli_add_finding(
-            f, CLI_SKIPPED, "drivers", NULL,
-            "which drivers agents may call: there is no Deployment %s/decant-controller to be "
-            "seen",
-            s->ns);
+        cli_add_finding(f, CLI_SKIPPED, "drivers", NULL,
+                        "cannot tell which drivers agents may call: Deployment "
+                        "%s/decant-controller is not visible",
+                        s->ns);
 }
 
 /* --- Devices --- */
@@ -288,10 +288,9 @@ void cli_check_devices(const struct cli_observation *s, struct cli_findings *f)
     dc_autobuf struct dc_buf advice = DC_BUF(1024);
 
     if (!machines && !workers) {
-        if (cli_usable(&s->list[CLI_CLAIMS], "devices", "claims of all namespaces", "", f))
-            cli_add_finding(
-                f, CLI_OK, "devices", NULL,
-                "no virtual machine or worker pod needs Block volumes without root");
+        if (cli_usable(&s->list[CLI_CLAIMS], "devices", "PVCs of all namespaces", "", f))
+            cli_add_finding(f, CLI_OK, "devices", NULL,
+                            "no VM or worker pod needs Block volumes without root");
         return;
     }
     (void)dc_buf_addf(&advice, "set " OWNERSHIP " = true on each node and restart the runtime");
@@ -330,8 +329,8 @@ static bool report_claim(const struct cli_observation *s, const struct cli_claim
 
     if (unseen && cli_leads(s) && c->waiting_s > CLI_FIRST_REPORT_S) {
         cli_add_finding(f, CLI_WRONG, "claims",
-                        "kubectl logs of the leading controller says what it cannot do",
-                        "claim %s/%s: the controller has not reported on it for %s", c->ns,
+                        "check the log of the leading controller for errors",
+                        "PVC %s/%s: the controller has not reported on it for %s", c->ns,
                         c->name, cli_age_text(c->waiting_s, age));
         return true;
     }
@@ -344,8 +343,8 @@ static bool report_claim(const struct cli_observation *s, const struct cli_claim
     if (!cli_claim_failed(c) &&
         !(cli_claim_waits(c) && c->waiting_s > (int64_t)DC_MIN(s->patience_s, INT64_MAX)))
         return false;
-    cli_add_finding(f, CLI_NOTE, "claims", NULL, "claim %s/%s (%s, made %s ago): %s%s%s", c->ns,
-                    c->name, c->phase, cli_age_text(c->waiting_s, age), c->reason,
+    cli_add_finding(f, CLI_NOTE, "claims", NULL, "PVC %s/%s (%s, created %s ago): %s%s%s",
+                    c->ns, c->name, c->phase, cli_age_text(c->waiting_s, age), c->reason,
                     c->message[0] ? ": " : "", c->message);
     return true;
 }
@@ -356,7 +355,7 @@ void cli_check_claims(const struct cli_observation *s, struct cli_findings *f)
     struct dc_err err = {0};
     size_t reported = 0;
 
-    if (!cli_usable(&s->list[CLI_CLAIMS], "claims", "claims of all namespaces", "", f) ||
+    if (!cli_usable(&s->list[CLI_CLAIMS], "claims", "PVCs of all namespaces", "", f) ||
         !cli_usable(&s->list[CLI_POPULATIONS], "claims", "Populations of all namespaces", "",
                     f))
         return;
@@ -376,6 +375,6 @@ void cli_check_claims(const struct cli_observation *s, struct cli_findings *f)
         reported += report_claim(s, &shown.claims[i], f);
     }
     if (reported == 0)
-        cli_add_finding(f, CLI_OK, "claims", NULL, "none of %zu has failed or waits for long",
-                        shown.n);
+        cli_add_finding(f, CLI_OK, "claims", NULL,
+                        "none of %zu has failed or has been waiting for long", shown.n);
 }

@@ -264,7 +264,7 @@ static void find_none(struct cli_session *session, const struct cli_settings *se
     if (all->n > 0)
         cli_add_finding(f, CLI_WRONG, "install", NULL,
                         "namespace %s %s; Decant is installed in %s", settings->ns,
-                        is_missing(session, settings->ns) ? "is not there" : "has no Decant",
+                        is_missing(session, settings->ns) ? "does not exist" : "has no Decant",
                         elsewhere ? elsewhere : "another one");
     else
         cli_add_finding(f, CLI_WRONG, "install", NULL,
@@ -293,10 +293,10 @@ static int find_ns(struct cli_session *session, const struct cli_settings *setti
     else if (!settings->ns && (all.n == 1 || all.unsure))
         *ret = strdup(all.n == 1 ? all.ns[0] : "decant-system");
     else if (!settings->ns && all.n > 1)
-        cli_add_finding(f, CLI_WRONG, "install",
-                        "keep only one, because each handles all claims; --namespace NAME "
-                        "looks at one of them",
-                        "Decant is installed in several namespaces: %s", names ? names : "");
+        cli_add_finding(
+            f, CLI_WRONG, "install",
+            "keep only one, because each handles all PVCs; --namespace NAME checks one of them",
+            "Decant is installed in several namespaces: %s", names ? names : "");
     else
         find_none(session, settings, &all, f);
     return *ret || f->n > 0 ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "namespace");

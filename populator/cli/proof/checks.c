@@ -70,14 +70,15 @@ static int check_private(struct proof *p, struct dc_err *err)
 
     if (dc_class_is_static(p->class))
         return dc_fail(err, DC_PRECONDITION, 0,
-                       "the volumes of this class are made by hand, and would be used up");
+                       "the volumes of this class are provisioned statically, and the test "
+                       "would use them up");
     if (dc_class_mixes_namespaces(p->class))
         return dc_fail(err, DC_CORRUPT, 0, "its parameters give several volumes one directory");
     if (dc_class_shares_storage(p->class, place, sizeof place))
         return limit_to_one_volume(p, err);
     p->is_private = compare_two_volumes(p, err) == 0;
     if (err->kind == DC_CORRUPT)
-        proof_advise(p, DC_NOTE_PRIVATE, "false", "Decant then refuses to fill its claims");
+        proof_advise(p, DC_NOTE_PRIVATE, "false", "Decant then refuses to populate its PVCs");
     if (!p->is_private)
         return -1;
     return pass_with(p, "two new volumes are empty, and do not see each other's files");
@@ -90,15 +91,17 @@ static int check_topology(struct proof *p, struct dc_err *err)
     if (proof_get_volume(p, "files", &volume, err) != 0)
         return -1;
     if (!dc_json_at(volume, "spec.nodeAffinity.required"))
-        return dc_fail(err, DC_UNSUPPORTED, 0,
-                       "volumes name no nodes, so any node with the driver fills them");
-    return pass_with(p, "volumes name the nodes that reach them");
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "volumes have no node affinity, so any node with the driver can populate them");
+    return pass_with(p, "volumes have a node affinity");
 }
 
 static int require_block(const struct proof *p, struct dc_err *err)
 {
-    return p->lacks_block ? dc_fail(err, DC_UNSUPPORTED, 0, "the class makes no Block volumes")
-                          : 0;
+    return p->lacks_block
+               ? dc_fail(err, DC_UNSUPPORTED, 0, "the class does not support Block volumes")
+               : 0;
 }
 
 static int check_zeros(struct proof *p, struct dc_err *err)
@@ -125,10 +128,11 @@ static int check_zeros(struct proof *p, struct dc_err *err)
     if (err->kind != DC_CORRUPT)
         return -1;
     if (is_assumed)
-        proof_advise(p, DC_NOTE_ZEROED, "false", "else filled volumes can hold old data");
+        proof_advise(p, DC_NOTE_ZEROED, "false",
+                     "otherwise populated volumes can contain old data");
     else
         err->kind = DC_UNSUPPORTED;
-    return dc_wrap(err, "a new device has to be zeroed by the fill");
+    return dc_wrap(err, "a new device has to be zeroed when it is populated");
 }
 
 /* --- Fills --- */
@@ -188,7 +192,7 @@ static int check_upload(struct proof *p, struct dc_err *err)
                        err) == 0;
     if (p->has_disk && p->lacks_block)
         p->image_file_role = "disk";
-    return p->has_disk ? pass_with(p, "filled in %s mode, and a pod has read every byte",
+    return p->has_disk ? pass_with(p, "populated in %s mode, and a pod has read every byte",
                                    find_mode(p, "disk"))
                        : -1;
 }
@@ -271,7 +275,7 @@ static int check_direct_filesystem(struct proof *p, struct dc_err *err)
     if (p->direct_fails)
         proof_advise(p, DC_NOTE_FILL_MODE, "worker", "direct mode was not shown to work");
     else if (rc == 0 && strcmp(find_mode(p, "disk"), "worker") == 0)
-        proof_advise(p, DC_NOTE_FILL_MODE, "direct", "fills then start without a pod");
+        proof_advise(p, DC_NOTE_FILL_MODE, "direct", "imports then start without a worker pod");
     return rc;
 }
 
@@ -304,7 +308,7 @@ static int check_start_over(struct proof *p, struct dc_err *err)
     if (proof_compare_attempts(p, role, err) != 0)
         return -1;
     if (proof_get(p, DC_KUBE_PV, NULL, dc_name(p->discarded), &retained, &ignored) == 0)
-        proof_advise(p, DC_NOTE_PRIVATE, "true", "volumes of failed fills are then deleted");
+        proof_advise(p, DC_NOTE_PRIVATE, "true", "volumes of failed imports are then deleted");
     return pass_with(p, "after a corrected checksum, the second attempt has its own volume");
 }
 
@@ -349,7 +353,7 @@ static int check_export(struct proof *p, struct dc_err *err)
     if (image < 0 || compare_export(p, image, err) != 0 ||
         proof_witness(p, "disk", "check-disk", err) != 0)
         return -1;
-    return pass_with(p, "the download is right, and the claim's pod starts afterwards");
+    return pass_with(p, "the download is correct, and the PVC's pod starts afterwards");
 }
 
 /* After a witness has looked at a copy of the tree. */
@@ -358,7 +362,8 @@ static int compare_metadata(struct proof *p, struct dc_err *err)
     if (strcmp(p->note, p->lacking) != 0)
         return dc_fail(err, DC_CORRUPT, 0, "the files have lost %s", p->note);
     if (p->lacking[0])
-        return pass_with(p, "all is kept that the storage has, which lacks %s", p->lacking);
+        return pass_with(p, "all metadata that the storage supports is kept; it lacks %s",
+                         p->lacking);
     return pass_with(p, "owners, modes, times, ACLs, attributes and links are kept");
 }
 
@@ -511,7 +516,7 @@ static int check_snapshot_count(struct proof *p, struct dc_err *err)
         proof_advise(
             p, DC_NOTE_MAX_SNAPSHOTS, "0",
             "the assumed limit is too low; use the real one instead of 0 if you know it");
-    return pass_with(p, "a volume takes at least %d snapshots", SNAPSHOTS);
+    return pass_with(p, "a volume supports at least %d snapshots", SNAPSHOTS);
 }
 
 const struct proof_check *proof_checks(void)

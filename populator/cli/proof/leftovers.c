@@ -138,8 +138,8 @@ int proof_clean_up(struct proof *p, struct dc_err *err)
         return dc_wrap(err, "the objects %s-* stay, most in namespace %s", p->id, p->ns);
     const int rc = proof_await(p, look_for_leftovers, "", err);
 
-    (void)snprintf(p->note, sizeof p->note,
-                   "no volume, snapshot, hidden claim or worker pod is left%s",
-                   json_array_size(p->kept) > 0 ? " but those with the policy Retain" : "");
+    (void)snprintf(
+        p->note, sizeof p->note, "no volume, snapshot, temporary PVC or worker pod is left%s",
+        json_array_size(p->kept) > 0 ? " except those with the reclaim policy Retain" : "");
     return delete_created(p, false, rc == 0 ? err : &later) == 0 ? rc : -1;
 }

@@ -39,11 +39,10 @@ static int refuse_available(struct proof *p, struct dc_err *err)
     json_array_foreach (volumes, i, volume)
         if (!dc_json_at(volume, "spec.claimRef") &&
             dc_json_text_is(volume, "spec.storageClassName", dc_name(p->class)))
-            return dc_fail(
-                err, DC_PRECONDITION, 0,
-                "volume %s of this class is Available, and the proof could overwrite it; "
-                "prove a copy of the class under another name",
-                dc_name(volume));
+            return dc_fail(err, DC_PRECONDITION, 0,
+                           "volume %s of this class is Available, and the test could overwrite "
+                           "it; test a copy of the class under another name",
+                           dc_name(volume));
     return 0;
 }
 
@@ -68,7 +67,7 @@ static int prepare_proof(struct proof *p, struct dc_err *err)
         return -1;
     if (proof_get(p, DC_KUBE_PODTEMPLATE, p->system_ns, "decant-worker", &p->template, err) !=
         0)
-        return dc_wrap(err, "the proof's pods run the image of deploy/worker");
+        return dc_wrap(err, "the test pods use the image from deploy/worker");
     (void)snprintf(p->folder, sizeof p->folder, "%s/decant-proof-XXXXXX",
                    temporary && temporary[0] ? temporary : "/tmp");
     return mkdtemp(p->folder) ? 0 : dc_fail(err, DC_DEVICE, errno, "create %s", p->folder);
@@ -99,11 +98,10 @@ static void run_checks(struct proof *p)
 {
     const struct proof_check *check = proof_checks();
 
-    (void)fprintf(
-        stderr,
-        "Proving storage class %s in namespace %s, with up to 14 volumes, 6 snapshots, and "
-        "temporary ones for copies.\n",
-        dc_name(p->class), p->ns);
+    (void)fprintf(stderr,
+                  "Testing StorageClass %s in namespace %s, with up to 14 volumes, 6 "
+                  "snapshots, and temporary ones for copies.\n",
+                  dc_name(p->class), p->ns);
     run_check(p, check++);
     for (; check->name && !p->session->interrupted; check++)
         if (p->is_private || (p->directory_per_namespace && check->needs_only_one_volume))

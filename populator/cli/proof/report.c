@@ -96,8 +96,8 @@ static void add_advice(const struct proof *p, struct dc_buf *page)
     const json_t *item;
     size_t i;
 
-    (void)dc_buf_adds(page, json_array_size(p->advice) > 0 ? "\nSettings that follow:\n"
-                                                           : "\nNo setting follows.\n");
+    (void)dc_buf_adds(page, json_array_size(p->advice) > 0 ? "\nRecommended settings:\n"
+                                                           : "\nNo settings are needed.\n");
     json_array_foreach (p->advice, i, item)
         (void)dc_buf_addf(
             page, "  # %s\n  kubectl annotate --overwrite storageclass %s %s=%s\n",
