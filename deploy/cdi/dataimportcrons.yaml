@@ -39,8 +39,8 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            Imports an image, and imports it again when its source has a new version. A DataSource names the
-            latest complete one.
+            A DataImportCron imports an image, and imports it again whenever its source changes. A DataSource points
+            to the latest complete import.
           required: [spec]
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 63
@@ -58,49 +58,51 @@ spec:
                   type: string
                   maxLength: 256
                   description: >-
-                    When to look for a new version, as in a CronJob: five fields, or a word such as @daily or
-                    @every 12h. Times are UTC. Empty: once, and when the annotation
-                    cdi.kubevirt.io/storage.import.nextCronTime asks for it.
+                    When to poll the source, in UTC. The syntax is that of a CronJob: five fields, or a macro such
+                    as @daily or @every 12h. If empty, the source is polled once, and then only when the annotation
+                    cdi.kubevirt.io/storage.import.nextCronTime requests it.
                 managedDataSource:
                   type: string
                   minLength: 1
                   maxLength: 63
                   description: >-
-                    The DataSource that names the latest image. It is created if it does not exist. Names of images
-                    begin with it.
+                    Name of the DataSource that points to the latest image. It is created if it does not exist. Its
+                    name is also the prefix of the images' names.
                 importsToKeep:
                   type: integer
                   format: int32
                   minimum: 0
                   description: >-
-                    How many images to keep, the current one included. Those that have not been current for longest
-                    are deleted first. Default: 3.
+                    Number of images to keep, including the current one. The images that were superseded first are
+                    deleted first. Default: 3.
                 garbageCollect:
                   type: string
                   enum: [Outdated, Never]
-                  description: "Never: keep all images. Default: Outdated."
+                  description: >-
+                    Whether to delete outdated images. Set it to Never to keep all images. Default: Outdated.
                 retentionPolicy:
                   type: string
                   enum: [All, None]
                   description: >-
-                    What stays when the DataImportCron is deleted. All: the images and the DataSource. None: nothing.
-                    Default: All.
+                    What to keep when the DataImportCron is deleted. All: the images and the DataSource. None:
+                    nothing. Default: All.
                 serviceAccountName:
                   type: string
                   maxLength: 253
                   description: >-
-                    With a claim of another namespace as the source: the ServiceAccount that may clone it.
+                    The ServiceAccount whose permissions are checked if the source is a PVC in another namespace.
                     Default: default.
                 template:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
-                  description: The DataVolume of an image. Labels and annotations in its metadata are copied.
+                  description: >-
+                    Template for the DataVolume of each image. Labels and annotations in its metadata are copied.
                   required: [spec]
                   properties:
                     spec:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
-                      description: As that of a DataVolume.
+                      description: The spec of the DataVolume.
                       x-kubernetes-validations:
                         - rule: has(self.source)
                           message: "missing source: expected spec.template.spec.source"
@@ -137,8 +139,8 @@ spec:
                                   type: string
                                   maxLength: 512
                                   description: >-
-                                    An ImageStream of OpenShift. Accepted, so that a set of DataImportCrons can be
-                                    applied as a whole, but not imported: the condition UpToDate says so.
+                                    An OpenShift ImageStream. The field is accepted so that existing manifests can
+                                    be applied, but nothing is imported, as the UpToDate condition reports.
                                 url:
                                   type: string
                                   maxLength: 2048
@@ -150,8 +152,8 @@ spec:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                               description: >-
-                                A file on a web server. It has a new version when its ETag changes, or its date where
-                                there is no ETag.
+                                A file on a web server. Decant detects new versions by the ETag, or by the
+                                modification date if there is no ETag.
                             s3: {type: object, x-kubernetes-preserve-unknown-fields: true, description: An object in S3.}
                             gcs:
                               type: object
@@ -161,26 +163,27 @@ spec:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
                               description: >-
-                                A claim. It has a new version when it is deleted and created again, whatever the
-                                schedule.
+                                A PVC to clone. It is cloned again whenever it is deleted and recreated, regardless
+                                of the schedule.
                               required: [name]
                               properties:
                                 namespace:
                                   type: string
                                   maxLength: 63
                                   description: >-
-                                    In another namespace, serviceAccountName needs the permission to create datavolumes/source.
-                                name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
+                                    Namespace of the PVC. To clone from another namespace, serviceAccountName needs
+                                    permission to create datavolumes/source there.
+                                name: {type: string, minLength: 1, maxLength: 253, description: Name of the object.}
             status:
               type: object
               default: {observedGeneration: 0} # so that a new object does not look healthy
-              description: What was imported. Decant writes this.
+              description: State of the imports, as reported by Decant.
               properties:
                 observedGeneration:
                   type: integer
                   format: int64
                   description: The generation of the object that this status describes.
-                sourceFormat: {type: string, maxLength: 16, description: "pvc: images are claims. snapshot: they are VolumeSnapshots."}
+                sourceFormat: {type: string, maxLength: 16, description: "How images are stored: as PVCs (pvc) or as VolumeSnapshots (snapshot)."}
                 currentImports:
                   type: array
                   maxItems: 16
@@ -193,22 +196,22 @@ spec:
                       Digest: {type: string, maxLength: 160}
                 lastImportedPVC:
                   type: object
-                  description: The claim of the last complete image.
+                  description: The PVC of the last complete image.
                   properties:
-                    namespace: {type: string, maxLength: 63, description: Its namespace.}
-                    name: {type: string, maxLength: 253, description: Its name.}
-                lastImportTimestamp: {type: string, format: date-time, description: When that was complete.}
+                    namespace: {type: string, maxLength: 63, description: Namespace of the object.}
+                    name: {type: string, maxLength: 253, description: Name of the object.}
+                lastImportTimestamp: {type: string, format: date-time, description: When the last import completed.}
                 lastExecutionTimestamp:
                   type: string
                   format: date-time
-                  description: When the source was last read with success.
+                  description: When the source was last polled successfully.
                 conditions:
                   type: array
                   maxItems: 16
                   description: >-
-                    UpToDate: whether the latest version is imported. Progressing: whether an import is running.
-                    SettingsIgnored: which fields have no effect, if any.
-                    Reconciling or Stalled is present while the object is in progress or has failed.
+                    The UpToDate condition reports whether the latest version is imported, and Progressing whether
+                    an import is running. SettingsIgnored lists any fields that have no effect. Reconciling is
+                    present while work is in progress, and Stalled after a failure.
                   items:
                     type: object
                     required: [type, status]

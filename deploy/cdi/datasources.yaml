@@ -31,8 +31,8 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            A name for the claim or VolumeSnapshot that DataVolumes are cloned from. What it stands for can be
-            changed at any time; DataVolumes that are being filled stay as they are.
+            A DataSource is a stable name for the PVC or VolumeSnapshot from which DataVolumes are cloned. You can
+            change its source at any time without affecting DataVolumes that are already being populated.
           required: [spec]
           properties:
             spec:
@@ -41,7 +41,7 @@ spec:
               properties:
                 source:
                   type: object
-                  description: "What to clone: at most one member."
+                  description: The object to clone. Specify at most one.
                   x-kubernetes-validations:
                     - rule: >-
                         [has(self.pvc), has(self.snapshot), has(self.dataSource)].filter(x, x).size() <= 1
@@ -49,29 +49,29 @@ spec:
                   properties:
                     pvc:
                       type: object
-                      description: A claim.
+                      description: A PVC.
                       required: [name]
                       properties:
-                        namespace: {type: string, maxLength: 63, description: "Default: that of the DataSource."}
-                        name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
+                        namespace: {type: string, maxLength: 63, description: "Namespace of the source. Default: the namespace of the DataSource."}
+                        name: {type: string, minLength: 1, maxLength: 253, description: Name of the object.}
                     snapshot:
                       type: object
                       description: A VolumeSnapshot.
                       required: [name]
                       properties:
-                        namespace: {type: string, maxLength: 63, description: "Default: that of the DataSource."}
-                        name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
+                        namespace: {type: string, maxLength: 63, description: "Namespace of the source. Default: the namespace of the DataSource."}
+                        name: {type: string, minLength: 1, maxLength: 253, description: Name of the object.}
                     dataSource:
                       type: object
-                      description: Another DataSource, which names a claim or snapshot itself.
+                      description: Another DataSource, which must point directly to a PVC or snapshot.
                       required: [name]
                       properties:
-                        namespace: {type: string, maxLength: 63, description: "That of this DataSource, which is the default."}
-                        name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
+                        namespace: {type: string, maxLength: 63, description: "Must be the namespace of this DataSource, which is the default."}
+                        name: {type: string, minLength: 1, maxLength: 253, description: Name of the object.}
             status:
               type: object
               default: {observedGeneration: 0} # so that a new object does not look healthy
-              description: What it leads to. Decant writes this.
+              description: The resolved source, as reported by Decant.
               properties:
                 observedGeneration:
                   type: integer
@@ -79,25 +79,26 @@ spec:
                   description: The generation of the object that this status describes.
                 source:
                   type: object
-                  description: The claim or snapshot, also if spec.source names another DataSource.
+                  description: The PVC or snapshot, after following any reference to another DataSource.
                   properties:
                     pvc:
                       type: object
-                      description: The claim.
+                      description: Name of the PVC.
                       properties:
-                        namespace: {type: string, maxLength: 63, description: Its namespace.}
-                        name: {type: string, maxLength: 253, description: Its name.}
+                        namespace: {type: string, maxLength: 63, description: Namespace of the object.}
+                        name: {type: string, maxLength: 253, description: Name of the object.}
                     snapshot:
                       type: object
                       description: The VolumeSnapshot.
                       properties:
-                        namespace: {type: string, maxLength: 63, description: Its namespace.}
-                        name: {type: string, maxLength: 253, description: Its name.}
+                        namespace: {type: string, maxLength: 63, description: Namespace of the object.}
+                        name: {type: string, maxLength: 253, description: Name of the object.}
                 conditions:
                   type: array
                   maxItems: 16
                   description: >-
-                    Ready: whether it can be cloned. Stalled is present while the object has failed.
+                    The Ready condition reports whether the source can be cloned. Stalled is present after a
+                    failure.
                   items:
                     type: object
                     required: [type, status]

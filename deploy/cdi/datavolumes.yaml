@@ -35,8 +35,8 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            A claim and what it is filled with. Decant creates the claim, with the name of the DataVolume,
-            and fills it. Both are deleted together.
+            A DataVolume describes a PVC and the source of its data. Decant creates a PVC with the same name and
+            populates it. Deleting the DataVolume deletes the PVC.
           required: [spec]
           properties:
             spec:
@@ -65,7 +65,9 @@ spec:
                 - rule: "!has(self.finalCheckpoint) || !self.finalCheckpoint"
                   message: finalCheckpoint is not supported; it is for imports from vSphere and oVirt
                 - rule: "!has(self.serviceAccountName) || self.serviceAccountName == ''"
-                  message: serviceAccountName is not supported; for a registry with a login use source.registry.secretRef
+                  message: >-
+                    serviceAccountName is not supported; for a registry that requires credentials, use
+                    source.registry.secretRef
                 - rule: "!has(self.preallocation) || !self.preallocation || has(self.source) || has(self.sourceRef)"
                   message: preallocation is not supported with dataSourceRef; set it in the Import, Clone or Upload
                 - rule: >-
@@ -109,8 +111,8 @@ spec:
                 sourceRef:
                   type: object
                   description: >-
-                    A DataSource, which names the claim or snapshot to copy. It is read when the claim is created:
-                    what it names later does not change this DataVolume. Exclusive with source.
+                    A DataSource that points to the PVC or snapshot to clone. It is resolved when the PVC is
+                    created, so later changes to it do not affect this DataVolume. Cannot be combined with source.
                   required: [kind, name]
                   x-kubernetes-validations:
                     - rule: self.kind == 'DataSource'
@@ -118,16 +120,17 @@ spec:
                         'sourceRef kind "' + self.kind + '" is not supported; expected DataSource'
                       message: sourceRef kind is not supported; expected DataSource
                   properties:
-                    kind: {type: string, maxLength: 63, description: DataSource.}
+                    kind: {type: string, maxLength: 63, description: Must be DataSource.}
                     namespace:
                       type: string
                       maxLength: 63
                       description: >-
-                        Another namespace needs the permission to clone from there. Default: that of the DataVolume.
-                    name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
+                        Namespace of the DataSource. You need permission to clone from another namespace. Default:
+                        the namespace of the DataVolume.
+                    name: {type: string, minLength: 1, maxLength: 253, description: Name of the object.}
                 source:
                   type: object
-                  description: "What to fill the claim with: exactly one source."
+                  description: The data with which to populate the PVC. Specify exactly one source.
                   x-kubernetes-validations:
                     - rule: "!has(self.vddk)"
                       message: source vddk (vSphere) is not supported; export the disk and use source.http or source.upload
@@ -163,8 +166,9 @@ spec:
                               message: spec.source Invalid source URL; expected http://HOST/PATH or https://HOST/PATH
                             - rule: "!self.matches('^[^/?#]*://[^/?#]*@')"
                               message: >-
-                                spec.source Invalid source URL: it holds a user name or password, which everyone who can
-                                read this object could see; put them into a Secret and name it in secretRef
+                                spec.source Invalid source URL: it contains a user name or password, which everyone
+                                who can read this object could see; put them into a Secret and reference it in
+                                secretRef
                         secretRef:
                           type: string
                           maxLength: 253
@@ -175,8 +179,8 @@ spec:
                           type: string
                           maxLength: 253
                           description: >-
-                            Name of a ConfigMap in this namespace with the PEM certificates of the
-                            authorities to trust, instead of the system's.
+                            Name of a ConfigMap in this namespace with PEM-encoded CA certificates to trust instead
+                            of the system's CAs.
                         extraHeaders:
                           type: array
                           maxItems: 16
@@ -217,8 +221,9 @@ spec:
                               message: spec.source Invalid source URL; url cannot be used; expected s3://BUCKET/KEY or https://ENDPOINT/BUCKET/KEY
                             - rule: "!self.matches('^[^/?#]*://[^/?#]*@')"
                               message: >-
-                                url holds a user name or password, which everyone who can read this object could see;
-                                put the keys into a Secret (accessKeyId and secretKey) and name it in secretRef
+                                url contains a user name or password, which everyone who can read this object could
+                                see; put the keys into a Secret (accessKeyId and secretKey) and reference it in
+                                secretRef
                         secretRef:
                           type: string
                           maxLength: 253
@@ -229,8 +234,8 @@ spec:
                           type: string
                           maxLength: 253
                           description: >-
-                            Name of a ConfigMap in this namespace with the PEM certificates of the
-                            authorities to trust, instead of the system's.
+                            Name of a ConfigMap in this namespace with PEM-encoded CA certificates to trust instead
+                            of the system's CAs.
                     gcs:
                       type: object
                       description: An object in Google Cloud Storage, as in an Import.
@@ -248,8 +253,9 @@ spec:
                               message: spec.source Invalid source URL; url cannot be used; expected gs://BUCKET/OBJECT or https://HOST/BUCKET/OBJECT
                             - rule: "!self.matches('^[^/?#]*://[^/?#]*@')"
                               message: >-
-                                url holds a user name or password, which everyone who can read this object could see;
-                                put the service account's key into a Secret (credentials.json) and name it in secretRef
+                                url contains a user name or password, which everyone who can read this object could
+                                see; put the service account's key into a Secret (credentials.json) and reference it
+                                in secretRef
                         secretRef:
                           type: string
                           maxLength: 253
@@ -290,8 +296,8 @@ spec:
                           type: string
                           maxLength: 253
                           description: >-
-                            Name of a ConfigMap in this namespace with the PEM certificates of the
-                            authorities to trust, instead of the system's.
+                            Name of a ConfigMap in this namespace with PEM-encoded CA certificates to trust instead
+                            of the system's CAs.
                         platform:
                           type: object
                           description: The image to use if url refers to images for several platforms.
@@ -303,29 +309,28 @@ spec:
                     pvc:
                       type: object
                       description: >-
-                        Another claim or VolumeSnapshot to copy. In another namespace it needs the permission to clone
-                        from there.
+                        The PVC or VolumeSnapshot to clone. If it is in another namespace, you need permission to
+                        clone from there.
                       required: [name]
                       properties:
-                        namespace: {type: string, maxLength: 63, description: "Default: that of the DataVolume."}
-                        name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
+                        namespace: {type: string, maxLength: 63, description: "Namespace of the source. Default: the namespace of the DataVolume."}
+                        name: {type: string, minLength: 1, maxLength: 253, description: Name of the object.}
                     snapshot:
                       type: object
                       description: >-
-                        Another claim or VolumeSnapshot to copy. In another namespace it needs the permission to clone
-                        from there.
+                        The PVC or VolumeSnapshot to clone. If it is in another namespace, you need permission to
+                        clone from there.
                       required: [name]
                       properties:
-                        namespace: {type: string, maxLength: 63, description: "Default: that of the DataVolume."}
-                        name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
-                    upload: {type: object, description: "Data that somebody sends. Written as upload: {}"}
-                    blank: {type: object, description: "No data: an empty disk. Written as blank: {}"}
+                        namespace: {type: string, maxLength: 63, description: "Namespace of the source. Default: the namespace of the DataVolume."}
+                        name: {type: string, minLength: 1, maxLength: 253, description: Name of the object.}
+                    upload: {type: object, description: "Waits for data to be uploaded. Set it to {}."}
+                    blank: {type: object, description: "Creates an empty disk. Set it to {}."}
                     vddk: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Not supported.}
                     imageio: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Not supported.}
                 pvc:
                   type: object
-                  description: >-
-                    The claim to create, as in a PersistentVolumeClaim. Exclusive with storage.
+                  description: The spec of the PVC to create. Cannot be combined with storage.
                   x-kubernetes-validations:
                     - rule: has(self.accessModes) && self.accessModes.size() > 0
                       message: "PVC access mode is missing: expected one in spec.pvc.accessModes, or use spec.storage"
@@ -341,13 +346,13 @@ spec:
                     accessModes:
                       type: array
                       maxItems: 4
-                      description: "How the volume may be used."
+                      description: Access modes of the PVC.
                       items: {type: string, enum: [ReadWriteOnce, ReadOnlyMany, ReadWriteMany, ReadWriteOncePod]}
                     volumeMode:
                       type: string
                       enum: [Block, Filesystem]
-                      description: A device, or a file system with the file disk.img.
-                    storageClassName: {type: string, maxLength: 253, description: "Default: the cluster's default class."}
+                      description: Block for a raw device, or Filesystem for a file system that contains disk.img.
+                    storageClassName: {type: string, maxLength: 253, description: "Name of the StorageClass. Default: the cluster's default StorageClass."}
                     volumeAttributesClassName: {type: string, maxLength: 253, description: As in a PersistentVolumeClaim.}
                     resources:
                       type: object
@@ -377,15 +382,16 @@ spec:
                         - rule: "!has(self.__namespace__) || self.__namespace__ == ''"
                           message: namespace is not supported; expected a source in the namespace of the DataVolume
                       properties:
-                        apiGroup: {type: string, maxLength: 253, description: "That of the kind, such as populator.cdi.kubevirt.io."}
-                        kind: {type: string, minLength: 1, maxLength: 63, description: "Such as Import, Clone or Upload."}
-                        name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
+                        apiGroup: {type: string, maxLength: 253, description: "API group of the source, such as populator.cdi.kubevirt.io."}
+                        kind: {type: string, minLength: 1, maxLength: 63, description: "Kind of the source, such as Import, Clone or Upload."}
+                        name: {type: string, minLength: 1, maxLength: 253, description: Name of the object.}
                         namespace: {type: string, maxLength: 63, description: Not supported.}
                     dataSourceRef:
                       type: object
                       description: >-
-                        What fills the claim, instead of spec.source: an Import, Clone or Upload of this namespace, or what
-                        else a PersistentVolumeClaim may name. It stays when the claim is filled.
+                        Populates the PVC from an Import, Clone or Upload in this namespace, or from any other data
+                        source that a PVC can reference. Use it instead of spec.source. The object is kept after the
+                        PVC is populated.
                       required: [kind, name]
                       x-kubernetes-validations:
                         - rule: self.kind == 'PersistentVolumeClaim' || has(self.apiGroup) && self.apiGroup != ''
@@ -393,14 +399,14 @@ spec:
                         - rule: "!has(self.__namespace__) || self.__namespace__ == ''"
                           message: namespace is not supported; expected a source in the namespace of the DataVolume
                       properties:
-                        apiGroup: {type: string, maxLength: 253, description: "That of the kind, such as populator.cdi.kubevirt.io."}
-                        kind: {type: string, minLength: 1, maxLength: 63, description: "Such as Import, Clone or Upload."}
-                        name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
+                        apiGroup: {type: string, maxLength: 253, description: "API group of the source, such as populator.cdi.kubevirt.io."}
+                        kind: {type: string, minLength: 1, maxLength: 63, description: "Kind of the source, such as Import, Clone or Upload."}
+                        name: {type: string, minLength: 1, maxLength: 253, description: Name of the object.}
                         namespace: {type: string, maxLength: 63, description: Not supported.}
                 storage:
                   type: object
                   description: >-
-                    The claim to create, where everything may be left out. Exclusive with pvc.
+                    The spec of the PVC to create, with defaults for omitted fields. Cannot be combined with pvc.
                   x-kubernetes-validations:
                     - rule: "!has(self.selector)"
                       message: selector is not supported; the volume is always a new one
@@ -412,14 +418,15 @@ spec:
                     accessModes:
                       type: array
                       maxItems: 4
-                      description: "How the volume may be used. Default: as the StorageProfile of the class prefers."
+                      description: "Access modes of the PVC. Default: the modes that the StorageProfile prefers."
                       items: {type: string, enum: [ReadWriteOnce, ReadOnlyMany, ReadWriteMany, ReadWriteOncePod]}
                     volumeMode:
                       type: string
                       enum: [Block, Filesystem, FromStorageProfile]
                       description: >-
-                        A device, or a file system with the file disk.img. Default: as the StorageProfile of the class prefers.
-                    storageClassName: {type: string, maxLength: 253, description: "Default: the default class for virtual machines, else the cluster's."}
+                        Block for a raw device, or Filesystem for a file system that contains disk.img. Default: the
+                        mode that the StorageProfile prefers.
+                    storageClassName: {type: string, maxLength: 253, description: "Name of the StorageClass. Default: the default StorageClass for VMs, otherwise the cluster's default."}
                     volumeAttributesClassName: {type: string, maxLength: 253, description: As in a PersistentVolumeClaim.}
                     resources:
                       type: object
@@ -449,15 +456,16 @@ spec:
                         - rule: "!has(self.__namespace__) || self.__namespace__ == ''"
                           message: namespace is not supported; expected a source in the namespace of the DataVolume
                       properties:
-                        apiGroup: {type: string, maxLength: 253, description: "That of the kind, such as populator.cdi.kubevirt.io."}
-                        kind: {type: string, minLength: 1, maxLength: 63, description: "Such as Import, Clone or Upload."}
-                        name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
+                        apiGroup: {type: string, maxLength: 253, description: "API group of the source, such as populator.cdi.kubevirt.io."}
+                        kind: {type: string, minLength: 1, maxLength: 63, description: "Kind of the source, such as Import, Clone or Upload."}
+                        name: {type: string, minLength: 1, maxLength: 253, description: Name of the object.}
                         namespace: {type: string, maxLength: 63, description: Not supported.}
                     dataSourceRef:
                       type: object
                       description: >-
-                        What fills the claim, instead of spec.source: an Import, Clone or Upload of this namespace, or what
-                        else a PersistentVolumeClaim may name. It stays when the claim is filled.
+                        Populates the PVC from an Import, Clone or Upload in this namespace, or from any other data
+                        source that a PVC can reference. Use it instead of spec.source. The object is kept after the
+                        PVC is populated.
                       required: [kind, name]
                       x-kubernetes-validations:
                         - rule: self.kind == 'PersistentVolumeClaim' || has(self.apiGroup) && self.apiGroup != ''
@@ -465,26 +473,26 @@ spec:
                         - rule: "!has(self.__namespace__) || self.__namespace__ == ''"
                           message: namespace is not supported; expected a source in the namespace of the DataVolume
                       properties:
-                        apiGroup: {type: string, maxLength: 253, description: "That of the kind, such as populator.cdi.kubevirt.io."}
-                        kind: {type: string, minLength: 1, maxLength: 63, description: "Such as Import, Clone or Upload."}
-                        name: {type: string, minLength: 1, maxLength: 253, description: Its name.}
+                        apiGroup: {type: string, maxLength: 253, description: "API group of the source, such as populator.cdi.kubevirt.io."}
+                        kind: {type: string, minLength: 1, maxLength: 63, description: "Kind of the source, such as Import, Clone or Upload."}
+                        name: {type: string, minLength: 1, maxLength: 253, description: Name of the object.}
                         namespace: {type: string, maxLength: 63, description: Not supported.}
             status:
               type: object
               # So that a new object does not look healthy.
               default: {conditions: [{type: Reconciling, status: "True", reason: Pending}]}
-              description: How far it is. Decant writes this.
+              description: Progress of the DataVolume, as reported by Decant.
               properties:
-                claimName: {type: string, maxLength: 253, description: Name of the claim.}
+                claimName: {type: string, maxLength: 253, description: Name of the PVC.}
                 phase: {type: string, maxLength: 64, description: Current step.}
                 progress: {type: string, maxLength: 16, description: "Percentage of the data that is written, or N/A."}
-                restartCount: {type: integer, format: int32, minimum: 0, description: How often the fill started over.}
+                restartCount: {type: integer, format: int32, minimum: 0, description: Number of times that populating the PVC was restarted.}
                 conditions:
                   type: array
                   maxItems: 16
                   description: >-
-                    Bound: whether the claim has its volume. Running: whether data is being written. Ready:
-                    whether the data is complete. Stalled is present while the object has failed.
+                    The Bound condition reports whether the PVC is bound, Running whether data is being written, and
+                    Ready whether the data is complete. Stalled is present after a failure.
                   items:
                     type: object
                     required: [type, status]

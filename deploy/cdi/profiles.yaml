@@ -28,19 +28,19 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            Which volumes the storage class of the same name makes. Decant creates one for each class; it is
-            deleted with the class.
+            A StorageProfile describes the capabilities of the StorageClass with the same name. Decant creates one
+            for each StorageClass, and it is deleted with that class.
           properties:
             spec:
               type: object
-              description: What you write here is used instead of what Decant knows about the driver.
+              description: Overrides Decant's built-in defaults for the driver.
               properties:
                 claimPropertySets: &sets
                   type: array
                   maxItems: 8
                   description: >-
-                    Access modes and volume modes that go together, the preferred ones first. DataVolumes
-                    take from here what their spec.storage leaves out.
+                    Supported combinations of access modes and volume mode, in order of preference. They provide the
+                    defaults for spec.storage of a DataVolume.
                   items:
                     type: object
                     x-kubernetes-validations:
@@ -65,10 +65,10 @@ spec:
                 snapshotClass: &snapshotClass
                   type: string
                   maxLength: 253
-                  description: The VolumeSnapshotClass for golden images, clones, and KubeVirt's snapshots of virtual machines.
+                  description: The VolumeSnapshotClass for golden images, clones, and KubeVirt's snapshots of VMs.
             status:
               type: object
-              description: What applies. Decant writes this.
+              description: The effective settings, as reported by Decant.
               properties:
                 observedGeneration:
                   type: integer
@@ -83,7 +83,9 @@ spec:
                 conditions:
                   type: array
                   maxItems: 16
-                  description: "Recognized: whether Decant knows the driver. SettingsIgnored: which fields have no effect, if any."
+                  description: >-
+                    The Recognized condition reports whether Decant has defaults for the driver. SettingsIgnored
+                    lists any fields that have no effect.
                   items:
                     type: object
                     required: [type, status]
@@ -112,7 +114,9 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Settings as clients read them. Decant writes all of it; to change something, use spec.config of the CDI object.
+          description: >-
+            The CDIConfig publishes the current settings to clients. Decant overwrites it, so make changes in
+            spec.config of the CDI object instead.
           x-kubernetes-validations:
             - rule: self.metadata.name == 'config'
               message: "there is one CDIConfig, which is named config"
@@ -123,18 +127,18 @@ spec:
               description: A copy of spec.config of the CDI object.
             status:
               type: object
-              description: What applies.
+              description: The effective settings.
               properties:
                 uploadProxyURL: {type: string, maxLength: 2048, description: Address of decant-gateway for virtctl.}
-                preallocation: {type: boolean, description: As in the spec.}
-                importProxy: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As in the spec.}
-                imagePullSecrets: {x-kubernetes-preserve-unknown-fields: true, description: As in the spec.}
-                defaultPodResourceRequirements: {x-kubernetes-preserve-unknown-fields: true, description: podResourceRequirements of the spec.}
-                workload: {x-kubernetes-preserve-unknown-fields: true, description: spec.workload of the CDI object.}
+                preallocation: {type: boolean, description: A copy of the same field in the spec.}
+                importProxy: {type: object, x-kubernetes-preserve-unknown-fields: true, description: A copy of the same field in the spec.}
+                imagePullSecrets: {x-kubernetes-preserve-unknown-fields: true, description: A copy of the same field in the spec.}
+                defaultPodResourceRequirements: {x-kubernetes-preserve-unknown-fields: true, description: A copy of spec.podResourceRequirements.}
+                workload: {x-kubernetes-preserve-unknown-fields: true, description: A copy of spec.workload of the CDI object.}
                 cloneStrategyOverride: {type: string, maxLength: 16, description: As in the CDI object.}
                 filesystemOverhead:
                   type: object
-                  description: Share of a Filesystem volume that the file system itself needs.
+                  description: Fraction of a Filesystem volume that is reserved for file system overhead.
                   properties:
                     global: {type: string, maxLength: 8}
                     storageClass: {type: object, additionalProperties: {type: string, maxLength: 8}}
@@ -165,16 +169,19 @@ spec:
             spec:
               type: object
               x-kubernetes-preserve-unknown-fields: true
-              description: Other fields than these are accepted, and named in the condition SettingsIgnored.
+              description: >-
+                Fields that are not listed here are accepted, but have no effect. The SettingsIgnored condition
+                lists them.
               properties:
                 cloneStrategyOverride:
                   type: string
                   enum: [copy, snapshot, csi-clone]
-                  description: Takes the place of cloneStrategy in all StorageProfiles.
+                  description: Overrides cloneStrategy in all StorageProfiles.
                 workload:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
-                  description: The nodes on which volumes are filled, as in the spec of a pod.
+                  description: >-
+                    Restricts the nodes on which volumes are populated. The fields are the same as in a pod spec.
                   properties:
                     nodeSelector: {type: object, additionalProperties: {type: string}}
                     affinity: {type: object, x-kubernetes-preserve-unknown-fields: true}
@@ -182,24 +189,26 @@ spec:
                 config:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
-                  description: Fields that have no effect are accepted, and named in the condition SettingsIgnored.
+                  description: >-
+                    Cluster-wide settings. Unsupported fields are accepted, and listed in the SettingsIgnored
+                    condition.
                   properties:
                     uploadProxyURLOverride:
                       type: string
                       maxLength: 2048
-                      description: "Address for virtctl's uploads. Default: that of decant-gateway."
+                      description: "Address for virtctl's uploads. Default: the address of decant-gateway."
                     podResourceRequirements:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                       description: Requests and limits of worker pods.
                     imagePullSecrets:
                       type: array
-                      description: Secrets in the namespace of the worker pods, for their images.
+                      description: Image pull Secrets for worker pods. They must be in the namespace of those pods.
                       items: {type: object, properties: {name: {type: string}}}
                     filesystemOverhead:
                       type: object
                       description: >-
-                        Share of a Filesystem volume that the file system itself needs, from 0 to 1.
+                        Fraction of a Filesystem volume that is reserved for file system overhead, from 0 to 1.
                         Default: 0.06.
                       properties:
                         global: &share
@@ -207,41 +216,44 @@ spec:
                           maxLength: 8
                           x-kubernetes-validations:
                             - rule: self.matches('^(0([.][0-9]{1,3})?|1)$')
-                              message: "filesystemOverhead must be a number from 0 to 1 as a text, such as \"0.06\""
+                              message: filesystemOverhead must be a number from 0 to 1 as a string, such as "0.06"
                         storageClass:
                           type: object
                           maxProperties: 1000
-                          description: The same for single storage classes.
+                          description: Overrides the overhead for individual StorageClasses.
                           additionalProperties: *share
                     importProxy:
                       type: object
                       description: >-
-                        Proxies for all Imports, in place of those in the environment of agents and worker pods. Every user of
-                        the cluster can read this in the CDIConfig, also a password.
+                        Proxies for all Imports. They override the environment variables of agents and worker pods.
+                        Every user of the cluster can read these URLs in the CDIConfig, including any password in
+                        them.
                       properties:
                         HTTPProxy: {type: string, maxLength: 2048, description: URL of the proxy for http:// sources.}
                         HTTPSProxy: {type: string, maxLength: 2048, description: URL of the proxy for https:// sources.}
-                        noProxy: {type: string, maxLength: 16384, description: "Hosts and networks to reach without a proxy, with commas."}
+                        noProxy: {type: string, maxLength: 16384, description: Comma-separated list of hosts and networks to reach without a proxy.}
                         trustedCAProxy:
                           type: string
                           maxLength: 253
                           description: >-
-                            Name of a ConfigMap in the namespace of decant-controller with PEM certificates, which are
-                            trusted beside the system's or a source's own.
+                            Name of a ConfigMap in the namespace of decant-controller with PEM certificates, which
+                            are trusted in addition to the system's or the source's CAs.
                     insecureRegistries:
                       type: array
                       maxItems: 1000
                       description: >-
-                        Container registries that are read without verifying their certificate or, if they have none,
-                        without TLS, as HOST or HOST:PORT. Others on the network can
-                        then read passwords and change images. For a registry with a certificate of your own authority
-                        use source.registry.certConfigMap of the DataVolume instead.
+                        Container registries that are read without verifying their certificate or, if they have
+                        none, without TLS, as HOST or HOST:PORT. Others on the network can then read passwords and
+                        change images. For a registry with a private CA, use source.registry.certConfigMap of the
+                        DataVolume instead.
                       items: {type: string, maxLength: 2048}
                     preallocation: {type: boolean, description: The default of spec.preallocation in DataVolumes.}
                     webhookPvcRendering:
                       type: string
                       maxLength: 16
-                      description: "Disabled: the label cdi.kubevirt.io/applyStorageProfile on claims has no effect. Default: Enabled."
+                      description: >-
+                        Set it to Disabled to ignore the label cdi.kubevirt.io/applyStorageProfile on PVCs. Default:
+                        Enabled.
                     tlsSecurityProfile:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
@@ -250,32 +262,32 @@ spec:
                         - rule: "!has(self.type) || self.type != 'Custom' || has(self.custom)"
                           message: tlsSecurityProfile of the type Custom needs the field custom, with ciphers and minTLSVersion
                       properties:
-                        type: {type: string, enum: [Old, Intermediate, Modern, Custom], description: "Modern: only TLS 1.3."}
+                        type: {type: string, enum: [Old, Intermediate, Modern, Custom], description: Name of the profile. Modern allows only TLS 1.3.}
                         custom:
                           type: object
                           nullable: true
-                          description: For the type Custom.
+                          description: Settings for the type Custom.
                           properties:
                             minTLSVersion:
                               type: string
                               enum: [VersionTLS10, VersionTLS11, VersionTLS12, VersionTLS13]
-                              description: Versions before TLS 1.2 are never served.
+                              description: Minimum TLS version. Versions before TLS 1.2 are never served.
                             ciphers:
                               type: array
                               nullable: true
                               maxItems: 1000
-                              description: By their names in OpenSSL or at the IANA.
+                              description: Allowed ciphers, by their OpenSSL or IANA names.
                               items: {type: string, maxLength: 256}
             status:
               type: object
               default: {observedGeneration: 0} # so that a new object does not look healthy
-              description: Decant writes this.
+              description: State of the installation, as reported by Decant.
               properties:
                 observedGeneration:
                   type: integer
                   format: int64
                   description: The generation of the object that this status describes.
-                phase: {type: string, maxLength: 64, description: "Deployed. Error: another CDI object has an effect, not this one."}
+                phase: {type: string, maxLength: 64, description: "Deployed, or Error if another CDI object is in effect."}
                 operatorVersion: {type: string, maxLength: 64}
                 targetVersion: {type: string, maxLength: 64}
                 observedVersion: {type: string, maxLength: 64, description: The release of CDI whose API Decant serves.}
@@ -283,8 +295,8 @@ spec:
                   type: array
                   maxItems: 16
                   description: >-
-                    Available, Progressing and Degraded, for operators that wait for CDI. SettingsIgnored: which fields have
-                    no effect, if any.
+                    The Available, Progressing and Degraded conditions are provided for operators that wait for CDI.
+                    SettingsIgnored lists any fields that have no effect.
                   items:
                     type: object
                     required: [type, status]

@@ -19,7 +19,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: An image that claims import by naming this object in their dataSourceRef.
+          description: A VolumeImportSource describes an image to import. A PVC references it in dataSourceRef.
           required: [spec]
           properties:
             spec:
@@ -36,7 +36,7 @@ spec:
                   enum: [kubevirt, archive]
                   description: "kubevirt: a disk image. archive: a tar archive, unpacked into a Filesystem volume. Default: kubevirt."
                 preallocation: {type: boolean, description: Allocate all the space of the disk.}
-                targetClaim: {type: string, maxLength: 253, description: No effect; it is for imports with checkpoints.}
+                targetClaim: {type: string, maxLength: 253, description: "Ignored. It applies only to imports with checkpoints, which are not supported."}
                 finalCheckpoint: {type: boolean, description: Not supported.}
                 checkpoints:
                   type: array
@@ -49,7 +49,7 @@ spec:
                       current: {type: string, maxLength: 253}
                 source:
                   type: object
-                  description: Exactly one source, with the fields that it has in a DataVolume.
+                  description: Specify exactly one source. The fields are the same as in a DataVolume.
                   x-kubernetes-validations:
                     - rule: "!has(self.vddk) && !has(self.imageio)"
                       message: the sources vddk and imageio are not supported; export the disk and use source.http
@@ -96,10 +96,10 @@ spec:
                           type: object
                           properties:
                             architecture: {type: string, maxLength: 63}
-                    blank: {type: object, description: "No data: an empty disk. Written as blank: {}"}
+                    blank: {type: object, description: "Creates an empty disk. Set it to {}."}
                     vddk: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Not supported.}
                     imageio: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Not supported.}
-            status: {type: object, description: Empty. The claim has the events.}
+            status: {type: object, description: Always empty. Progress is reported in events on the PVC.}
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -119,7 +119,9 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: Each claim that names this object in its dataSourceRef waits for an upload of its own.
+          description: >-
+            A VolumeUploadSource populates PVCs with uploaded data. Each PVC that references it in dataSourceRef
+            waits for its own upload.
           properties:
             spec:
               type: object
@@ -133,7 +135,7 @@ spec:
                   enum: [kubevirt, archive]
                   description: "kubevirt: a disk image. archive: a tar archive, unpacked into a Filesystem volume. Default: kubevirt."
                 preallocation: {type: boolean, description: Allocate all the space of the disk.}
-            status: {type: object, description: Empty. The claim has the events.}
+            status: {type: object, description: Always empty. Progress is reported in events on the PVC.}
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -151,7 +153,9 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: A claim or snapshot that claims clone by naming this object in their dataSourceRef.
+          description: >-
+            A VolumeCloneSource specifies a PVC or VolumeSnapshot to clone. The new PVC references it in
+            dataSourceRef.
           required: [spec]
           properties:
             spec:
@@ -165,7 +169,7 @@ spec:
                 priorityClassName: {type: string, maxLength: 253, description: "The priority class of the worker pod, if there is one."}
                 source:
                   type: object
-                  description: What is cloned, in this namespace.
+                  description: The object to clone. It must be in the same namespace.
                   required: [kind, name]
                   properties:
                     apiGroup: {type: string, nullable: true, maxLength: 253}

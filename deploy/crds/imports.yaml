@@ -75,7 +75,8 @@ spec:
                 - rule: "!(has(self.blank) && has(self.checksum))"
                   message: checksum cannot be combined with blank, there are no bytes to check; remove checksum
                 - rule: "!has(self.checksumFile) || !has(self.checksum) && (has(self.http) || has(self.s3) || has(self.gcs))"
-                  message: checksumFile goes with http, s3 or gcs, and in place of checksum; remove one of them
+                  message: >-
+                    checksumFile requires http, s3 or gcs, and cannot be combined with checksum; remove checksumFile
                 - rule: >-
                     self.contentType != 'archive' || !(has(self.http) && has(self.http.disk) ||
                     has(self.s3) && has(self.s3.disk) || has(self.gcs) && has(self.gcs.disk))
@@ -83,7 +84,7 @@ spec:
                     disk cannot be combined with contentType archive, which unpacks all files; remove disk, or use
                     contentType kubevirt
                 - rule: "!has(self.decryption) || !has(self.checksumFile) && (has(self.backup) || has(self.http) || has(self.s3) || has(self.gcs))"
-                  message: decryption goes with http, s3 or gcs, and without checksumFile; or with backup
+                  message: decryption requires http, s3, gcs or backup, and cannot be combined with checksumFile
                 - rule: >-
                     !has(self.http) || !has(self.http.singleRequest) || !self.http.singleRequest ||
                     !(has(self.cache) || has(self.checksumFile) || has(self.decryption))
@@ -92,24 +93,27 @@ spec:
                     additional requests; remove these fields
                 - rule: "!has(self.deviceNodes) || self.contentType == 'archive'"
                   message: >-
-                    deviceNodes goes only with contentType archive; remove deviceNodes, or set contentType
-                    archive
+                    deviceNodes applies only to contentType archive; remove deviceNodes, or set contentType archive
                 - rule: >-
                     !has(self.exact) || has(self.registry) || has(self.http) && !has(self.http.disk) ||
                     has(self.s3) && !has(self.s3.disk) || has(self.gcs) && !has(self.gcs.disk)
-                  message: exact goes with registry, or with http, s3 or gcs without disk; remove exact
+                  message: exact requires registry, or http, s3 or gcs without disk; remove exact
                 - rule: >-
                     !has(self.exact) || self.contentType != 'archive' ||
                     !(has(self.exact.format) || has(self.exact.size) || has(self.exact.file))
                   message: with contentType archive, exact has only compression and verify; remove the other fields
                 - rule: "self.contentType == 'files' || !has(self.huggingFace) && (!has(self.files) || self.contentType == 'archive' && !has(self.exact))"
-                  message: huggingFace and files go only with contentType files; set it. files also applies to contentType archive without exact
+                  message: >-
+                    huggingFace and files require contentType files; set it. files also applies to contentType
+                    archive without exact
                 - rule: >-
                     self.contentType != 'files' || has(self.folders) || has(self.huggingFace) || has(self.s3) && !has(self.s3.disk) ||
                     has(self.http) && !has(self.http.disk) && !(has(self.http.singleRequest) && self.http.singleRequest) ||
                     has(self.gcs) && !has(self.gcs.disk) || has(self.registry) && !has(self.registry.disk) &&
                     (!has(self.registry.pullMethod) || self.registry.pullMethod == 'pod')
-                  message: contentType files goes with http, s3, gcs, huggingFace or registry, without disk, singleRequest or pullMethod node
+                  message: >-
+                    contentType files requires http, s3, gcs, huggingFace or registry, without disk, singleRequest
+                    or pullMethod node
                 - rule: >-
                     self.contentType != 'files' ||
                     !(has(self.checksum) && !has(self.http) || has(self.checksumFile) || has(self.decryption) || has(self.exact))
@@ -117,7 +121,9 @@ spec:
                 - rule: >-
                     !has(self.folders) || self.contentType == 'files' && !(has(self.http) || has(self.s3) || has(self.gcs) ||
                     has(self.registry) || has(self.nbd) || has(self.blank) || has(self.huggingFace))
-                  message: folders goes with contentType files, and in place of a source; move the source into a folder
+                  message: >-
+                    folders requires contentType files, and replaces the top-level source; move the source into an
+                    entry of folders
                 - rule: "!has(self.folders) || !has(self.files) || !has(self.files.include) && !has(self.files.exclude)"
                   message: with folders, each has its own patterns; move include and exclude there
               properties:
@@ -226,7 +232,7 @@ spec:
                         required: [url]
                         x-kubernetes-validations:
                           - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
-                            message: secretRef and serviceAccountName are two logins; leave one out
+                            message: secretRef and serviceAccountName cannot be combined; remove one of them
                         properties:
                           url:
                             type: string
@@ -236,8 +242,8 @@ spec:
                             x-kubernetes-validations: &no_login
                               - rule: "!self.matches('^[^/?#]*://[^/?#]*@')"
                                 message: >-
-                                  this holds a user name or password, which everyone who can read this object could see;
-                                  put them into a Secret and name it in secretRef
+                                  this contains a user name or password, which everyone who can read this object
+                                  could see; put them into a Secret and reference it in secretRef
                           secretRef: {type: string, minLength: 1, maxLength: 253, description: As in spec.s3.}
                           serviceAccountName: {type: string, minLength: 1, maxLength: 253, description: As in spec.s3.}
                           certConfigMap: {type: string, minLength: 1, maxLength: 253, description: As in spec.s3.}
@@ -247,7 +253,7 @@ spec:
                         required: [url]
                         x-kubernetes-validations:
                           - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
-                            message: secretRef and serviceAccountName are two logins; leave one out
+                            message: secretRef and serviceAccountName cannot be combined; remove one of them
                         properties:
                           url: {type: string, minLength: 1, maxLength: 2048, description: As in spec.gcs., x-kubernetes-validations: *no_login}
                           secretRef: {type: string, minLength: 1, maxLength: 253, description: As in spec.gcs.}
@@ -390,8 +396,8 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches('^[A-Za-z0-9_-][A-Za-z0-9._-]*$')
                       message: >-
-                        checksumFile cannot be used; expected only the name of a file in the folder of the image, such as
-                        SHA256SUMS, with letters, digits, ".", "_" and "-"
+                        checksumFile cannot be used; expected only the name of a file in the directory of the image,
+                        such as SHA256SUMS, with letters, digits, ".", "_" and "-"
                 cache:
                   type: object
                   description: >-
@@ -429,8 +435,8 @@ spec:
                           message: url cannot be used; expected http://HOST/PATH or https://HOST/PATH
                         - rule: "!self.matches('^[^/?#]*://[^/?#]*@')"
                           message: >-
-                            url holds a user name or password, which everyone who can read this object could see;
-                            put them into a Secret (keys accessKeyId and secretKey) and name it in secretRef
+                            url contains a user name or password, which everyone who can read this object could see;
+                            put them into a Secret (keys accessKeyId and secretKey) and reference it in secretRef
                     disk:
                       type: string
                       minLength: 1
@@ -494,7 +500,7 @@ spec:
                   required: [url]
                   x-kubernetes-validations:
                     - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
-                      message: secretRef and serviceAccountName are two logins; leave one out
+                      message: secretRef and serviceAccountName cannot be combined; remove one of them
                   properties:
                     url:
                       type: string
@@ -511,8 +517,8 @@ spec:
                           message: url cannot be used; expected s3://BUCKET/KEY or https://ENDPOINT/BUCKET/KEY
                         - rule: "!self.matches('^[^/?#]*://[^/?#]*@')"
                           message: >-
-                            url holds a user name or password, which everyone who can read this object could see;
-                            put the keys into a Secret (accessKeyId and secretKey) and name it in secretRef
+                            url contains a user name or password, which everyone who can read this object could see;
+                            put the keys into a Secret (accessKeyId and secretKey) and reference it in secretRef
                     disk:
                       type: string
                       minLength: 1
@@ -550,7 +556,7 @@ spec:
                   required: [url]
                   x-kubernetes-validations:
                     - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
-                      message: secretRef and serviceAccountName are two logins; leave one out
+                      message: secretRef and serviceAccountName cannot be combined; remove one of them
                   properties:
                     url:
                       type: string
@@ -565,8 +571,9 @@ spec:
                           message: url cannot be used; expected gs://BUCKET/OBJECT or https://HOST/BUCKET/OBJECT
                         - rule: "!self.matches('^[^/?#]*://[^/?#]*@')"
                           message: >-
-                            url holds a user name or password, which everyone who can read this object could see;
-                            put the service account's key into a Secret (credentials.json) and name it in secretRef
+                            url contains a user name or password, which everyone who can read this object could see;
+                            put the service account's key into a Secret (credentials.json) and reference it in
+                            secretRef
                     disk:
                       type: string
                       minLength: 1
@@ -723,7 +730,7 @@ spec:
                   required: [url, schedule]
                   x-kubernetes-validations:
                     - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
-                      message: secretRef and serviceAccountName are two logins; leave one out
+                      message: secretRef and serviceAccountName cannot be combined; remove one of them
                   properties:
                     url:
                       type: string
@@ -733,8 +740,8 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^[[:space:]]*(s3|https?)://[^/?#@]+([/#][^?]*)?$')
                           message: >-
-                            url cannot be used; expected s3://BUCKET/FOLDER or https://ENDPOINT/BUCKET/FOLDER,
-                            without a login or a query
+                            url cannot be used; expected s3://BUCKET/PREFIX or https://ENDPOINT/BUCKET/PREFIX,
+                            without credentials or a query
                     secretRef: {type: string, minLength: 1, maxLength: 253, description: As in s3.}
                     serviceAccountName: {type: string, minLength: 1, maxLength: 253, description: As in s3.}
                     certConfigMap: {type: string, minLength: 1, maxLength: 253, description: As in s3.}
@@ -770,8 +777,8 @@ spec:
                       enum: [Wait, Empty]
                       default: Wait
                       description: >-
-                        What a claim does if the bucket proves that no backup has its volume. Empty: it gets an empty
-                        file system, or a device of zeros.
+                        What to do if Decant confirms that no backup in the bucket contains the volume. With Empty,
+                        the PVC gets an empty file system or a zeroed block device.
                 blank:
                   type: object
                   description: >-

@@ -42,8 +42,7 @@ spec:
                   message: files applies only to archives; set contentType archive
                 - rule: "!has(self.deviceNodes) || self.contentType == 'archive'"
                   message: >-
-                    deviceNodes goes only with contentType archive; remove deviceNodes, or set contentType
-                    archive
+                    deviceNodes applies only to contentType archive; remove deviceNodes, or set contentType archive
               properties:
                 contentType:
                   type: string

@@ -35,8 +35,8 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            Lets everybody who has its token download the disks or files in a claim or a snapshot, or stores them in a
-            bucket or a container registry.
+            A VolumeExport makes the disk or files of a PVC or snapshot available for download with a token, or
+            stores them in a bucket or a container registry.
           required: [spec]
           properties:
             spec:
@@ -57,24 +57,24 @@ spec:
                     self.destination.format in ['gzip', 'zstd']
                   message: the volumes of a WorkloadSnapshot are stored with the format gzip or zstd
                 - rule: "!has(self.snapshotsToKeep) || has(self.destination) && self.source.kind == 'WorkloadSnapshot'"
-                  message: snapshotsToKeep is for a WorkloadSnapshot with a schedule, and a destination
+                  message: snapshotsToKeep requires a WorkloadSnapshot with a schedule, and a destination
                 - rule: "!(has(self.retention) || has(self.holds)) || has(self.destination) && self.source.kind == 'WorkloadSnapshot'"
-                  message: retention and holds are for a WorkloadSnapshot with a schedule, and a destination
+                  message: retention and holds require a WorkloadSnapshot with a schedule, and a destination
                 - rule: "!has(self.adoptFrom) || has(self.destination) && self.source.kind == 'WorkloadSnapshot'"
-                  message: adoptFrom is for a WorkloadSnapshot with a schedule, and a destination
+                  message: adoptFrom requires a WorkloadSnapshot with a schedule, and a destination
                 - rule: "!has(self.fullEvery) || has(self.destination) && self.source.kind == 'WorkloadSnapshot'"
-                  message: fullEvery is for a WorkloadSnapshot with a schedule, and a destination
+                  message: fullEvery requires a WorkloadSnapshot with a schedule, and a destination
                 - rule: "!has(self.include) || has(self.destination) && self.source.kind == 'WorkloadSnapshot'"
-                  message: include is for a WorkloadSnapshot and a destination
+                  message: include requires a WorkloadSnapshot and a destination
                 - rule: "!has(self.drill) || has(self.destination) && self.source.kind == 'WorkloadSnapshot'"
-                  message: drill is for a WorkloadSnapshot with a schedule, and a destination
+                  message: drill requires a WorkloadSnapshot with a schedule, and a destination
                 - rule: "!has(self.destination) || !has(self.destination.changesSince) || self.source.kind == 'WorkloadSnapshot'"
-                  message: changesSince is for a WorkloadSnapshot
+                  message: changesSince requires a WorkloadSnapshot
               properties:
                 source:
                   type: object
                   required: [kind, name]
-                  description: What is exported, in the same namespace.
+                  description: The object to export. It must be in the same namespace.
                   x-kubernetes-validations:
                     - rule: >-
                         !has(self.apiGroup) || self.apiGroup ==
@@ -85,13 +85,13 @@ spec:
                     apiGroup:
                       type: string
                       maxLength: 253
-                      description: "API group of the source. Default: that of the kind."
+                      description: "API group of the source. Default: the group that the kind belongs to."
                     kind:
                       type: string
                       enum: [PersistentVolumeClaim, VolumeSnapshot, WorkloadSnapshot]
                       description: >-
-                        Kind of the source. A WorkloadSnapshot is exported with all its volumes. One with a schedule needs
-                        a destination, where each snapshot that it takes is stored.
+                        Kind of the source. A WorkloadSnapshot is exported with all its volumes. If it has a
+                        schedule, destination is required, and each of its snapshots is stored there.
                     name:
                       type: string
                       minLength: 1
@@ -100,33 +100,34 @@ spec:
                 destination:
                   type: object
                   description: >-
-                    Where to store the data, instead of offering them for download. When all of them are there, the
-                    export has Succeeded, and is deleted after ttlDuration.
+                    Store the data here instead of serving it for download. Once all data is stored, the phase
+                    becomes Succeeded, and the VolumeExport is deleted after ttlDuration.
                   x-kubernetes-validations:
                     - rule: has(self.s3) != has(self.registry)
                       message: exactly one of s3 and registry is needed
                     - rule: "!has(self.registry) || !has(self.format) || self.format in ['raw', 'qcow2']"
                       message: a container image has a raw or qcow2 disk
                     - rule: "!has(self.encryption) || has(self.s3) && (!has(self.format) || self.format in ['gzip', 'zstd'])"
-                      message: encryption goes with s3, and the format gzip or zstd
+                      message: encryption requires s3, and the format gzip or zstd
                   properties:
                     s3:
                       type: object
                       required: [url]
                       description: >-
-                        An object in a bucket, which appears once all of it is there. Of a WorkloadSnapshot, a folder with
-                        an object for each volume, and manifests.yaml, with which another cluster imports them.
+                        Stores the volume as an object in a bucket. The object appears only when it is complete. A
+                        WorkloadSnapshot is stored under a prefix, with an object for each volume and a
+                        manifests.yaml that imports them into another cluster.
                       x-kubernetes-validations:
                         - rule: "!has(self.secretRef) || !has(self.serviceAccountName)"
-                          message: secretRef and serviceAccountName are two logins; leave one out
+                          message: secretRef and serviceAccountName cannot be combined; remove one of them
                       properties:
                         url:
                           type: string
                           minLength: 1
                           maxLength: 2048
                           description: >-
-                            s3://BUCKET/KEY at Amazon, or https://ENDPOINT/BUCKET/KEY. Of a WorkloadSnapshot, the
-                            folder.
+                            s3://BUCKET/KEY for Amazon S3, or https://ENDPOINT/BUCKET/KEY for another store. For a
+                            WorkloadSnapshot, KEY is a prefix.
                         secretRef: &secret
                           type: string
                           maxLength: 253
@@ -137,7 +138,8 @@ spec:
                           minLength: 1
                           maxLength: 253
                           description: >-
-                            Name of a ServiceAccount in this namespace to log in as, in place of secretRef, as for an Import.
+                            Name of a ServiceAccount in this namespace to authenticate as, instead of secretRef, as
+                            for an Import.
                         certConfigMap: &ca
                           type: string
                           maxLength: 253
@@ -147,27 +149,27 @@ spec:
                           type: object
                           required: [mode, duration]
                           description: >-
-                            Locks what is stored with S3 Object Lock, which the bucket has to have. The locks of earlier
-                            objects that a backup needs are extended, and so are those of the backups that a schedule keeps.
+                            Protects the stored objects with S3 Object Lock, which must be enabled on the bucket.
+                            Decant extends the locks of earlier objects that a backup depends on, and of the backups
+                            that a schedule keeps.
                           properties:
                             mode:
                               type: string
                               enum: [Governance, Compliance]
                               description: >-
-                                A Governance lock can be lifted with the permission s3:BypassGovernanceRetention, a
-                                Compliance lock by nobody.
+                                Retention mode. A user with the permission s3:BypassGovernanceRetention can remove a
+                                Governance lock. Nobody can remove a Compliance lock.
                             duration:
                               type: string
                               maxLength: 5
                               pattern: ^[1-9][0-9]{0,3}[hd]$
                               description: >-
-                                For how long, in hours or days, such as 36h or 30d. It counts from the creation of the
-                                export; with a schedule, from when storing a snapshot begins.
+                                Lock duration in hours or days, such as 36h or 30d. It starts when the export is
+                                created or, with a schedule, when each backup starts.
                     registry:
                       type: object
                       required: [url]
-                      description: >-
-                        A container image with the disk, which KubeVirt boots as a containerDisk.
+                      description: Pushes the disk as a container image, which KubeVirt can boot as a containerDisk.
                       properties:
                         url:
                           type: string
@@ -178,12 +180,12 @@ spec:
                         certConfigMap: *ca
                         platform:
                           type: object
-                          description: Machines that the disk is for.
+                          description: The platform to record in the image.
                           properties:
                             architecture:
                               type: string
                               maxLength: 60
-                              description: "Such as arm64. Default: that of the node."
+                              description: "CPU architecture, such as arm64. Default: the architecture of the node."
                     encryption:
                       type: object
                       required: [secretRef]
@@ -194,109 +196,116 @@ spec:
                           minLength: 1
                           maxLength: 253
                           description: >-
-                            Name of a Secret in this namespace whose entry key has age identities, as age-keygen writes
-                            them. The first one encrypts. Keep a copy outside of the cluster.
+                            Name of a Secret in this namespace whose entry "key" contains age identities, as written
+                            by age-keygen. The first identity is used to encrypt. Keep a copy outside the cluster.
                     format:
                       type: string
                       enum: [raw, qcow2, gzip, zstd]
                       description: >-
-                        Format of the file. Volumes with files instead of a disk are stored as a tar, compressed
-                        with gzip or zstd or not at all. Default: zstd, in a container image qcow2.
+                        Format of the stored file. A volume that contains files instead of a disk is stored as a tar
+                        archive, optionally compressed with gzip or zstd. Default: zstd, or qcow2 for a container
+                        image.
                     changesSince:
                       type: string
                       maxLength: 253
                       pattern: ^[A-Za-z0-9_-][A-Za-z0-9._-]*$
                       description: >-
-                        Of a WorkloadSnapshot without a schedule: the name of a folder beside that of the url, where an
-                        earlier snapshot is stored. Only blocks that differ from it are stored, so that folder, and
-                        those that it needs, have to stay.
+                        Take an incremental backup based on the earlier backup with this name, which must be stored
+                        next to url. Only changed blocks are stored, so you must keep that backup and those that it
+                        depends on. Applies only to a WorkloadSnapshot without a schedule.
                 adoptFrom:
                   type: array
                   maxItems: 16
                   items: {type: string, maxLength: 36, pattern: '^(unmarked|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$'}
                   description: >-
-                    Of a WorkloadSnapshot with a schedule: UIDs of earlier VolumeExports, as decant backups list shows them,
-                    whose backups of this schedule at this url become its own: it lists, continues and deletes them. The
-                    word unmarked stands for backups of version 0.1.0. Default: none are adopted.
+                    UIDs of earlier VolumeExports, as shown by decant backups list. This export takes over their
+                    backups of the same schedule at the same url: it lists them, bases incremental backups on them
+                    and applies retention to them. The value unmarked adopts backups written by version 0.1.0.
+                    Applies only to scheduled snapshots. Default: none.
                 fullEvery:
                   type: integer
                   minimum: 1
                   maximum: 100
                   description: >-
-                    Of a WorkloadSnapshot with a schedule: one in so many snapshots is stored as a whole, and of the
-                    others only the blocks that have changed. Default: snapshotsToKeep or retention.daily, whichever is
-                    more, but no more than 30.
+                    Interval between full backups, as a number of backups. For example, 7 takes one full backup
+                    followed by six incremental ones. Applies only to scheduled snapshots. Default: the larger of
+                    snapshotsToKeep and retention.daily, up to 30.
                 snapshotsToKeep:
                   type: integer
                   minimum: 1
                   maximum: 1000
                   description: >-
-                    Of a WorkloadSnapshot with a schedule: how many snapshots stay in the bucket. When another one is
-                    stored and verified, older ones are deleted there, unless one that stays needs their blocks,
-                    or they have the last copy of a volume. Partial backups do not count. Default: all, or with retention 1.
+                    Number of backups to keep in the bucket, not counting partial ones. After a new backup is stored
+                    and verified, older ones are deleted, unless a retained backup depends on them or they contain
+                    the last copy of a volume. Applies only to scheduled snapshots. Default: all, or 1 if retention
+                    is set.
                 retention:
                   type: object
                   description: >-
-                    Of a WorkloadSnapshot with a schedule: also keep the first complete backup of each of the latest days,
-                    weeks, months and years. That of a week, month or year is stored as a whole. Only periods
-                    that have one count. They begin in the schedule's timeZone, and weeks on Monday.
+                    Also keep the first complete backup of each recent day, week, month and year. Weekly, monthly
+                    and yearly backups are full backups. Periods without a backup do not count. Periods follow the
+                    schedule's timeZone, and weeks start on Monday. Applies only to scheduled snapshots.
                   x-kubernetes-validations:
                     - rule: has(self.daily) || has(self.weekly) || has(self.monthly) || has(self.yearly)
                       message: expected at least one of daily, weekly, monthly and yearly
                   properties:
-                    daily: {type: integer, minimum: 1, maximum: 100, description: Of how many days.}
-                    weekly: {type: integer, minimum: 1, maximum: 110, description: Of how many weeks.}
-                    monthly: {type: integer, minimum: 1, maximum: 120, description: Of how many months.}
-                    yearly: {type: integer, minimum: 1, maximum: 50, description: Of how many years.}
+                    daily: {type: integer, minimum: 1, maximum: 100, description: Number of days to cover.}
+                    weekly: {type: integer, minimum: 1, maximum: 110, description: Number of weeks to cover.}
+                    monthly: {type: integer, minimum: 1, maximum: 120, description: Number of months to cover.}
+                    yearly: {type: integer, minimum: 1, maximum: 50, description: Number of years to cover.}
                 holds:
                   type: array
                   maxItems: 64
                   items: {type: string, minLength: 1, maxLength: 253}
                   description: >-
-                    Of a WorkloadSnapshot with a schedule: names in status.snapshots that are not deleted, nor is what they
-                    need. Each gets the object .decant-hold in its folder. The condition Held says how far that is.
+                    Names of backups in status.snapshots to protect from deletion, along with the backups that they
+                    depend on. Decant writes a .decant-hold marker under the prefix of each, and reports the result
+                    in the Held condition. Applies only to scheduled snapshots.
                 volumesToForget:
                   type: array
                   maxItems: 1024
                   items: {type: string, maxLength: 253}
                   description: >-
-                    With snapshotsToKeep: names of claims that the workload does not have any more, and whose last copy
-                    may be deleted in the bucket like any other backup.
+                    Names of PVCs that were removed from the workload. Retention may then delete the last backup
+                    that contains them. Used with snapshotsToKeep.
                 include:
                   type: array
                   maxItems: 5
                   items: {type: string, enum: [Services, ServiceAccounts, ConfigMaps, Secrets, Schedule]}
                   description: >-
-                    Of a WorkloadSnapshot with a destination: what the manifests have beside the workload. The Services
-                    that select its pods; the ServiceAccounts, ConfigMaps and Secrets that it names; the schedule,
-                    suspended, and its VolumeExport. To add a value, you need permission to read these. It can be changed.
+                    Related objects to back up with the workload: the Services that select its pods; the
+                    ServiceAccounts, ConfigMaps and Secrets that it references; and the schedule (suspended) with
+                    its VolumeExport. You can change this field, but need permission to read the objects that you
+                    add. Applies only to a WorkloadSnapshot with a destination.
                 drill:
                   type: object
                   x-kubernetes-validations:
                     - rule: has(self.schedule) || has(self.acknowledgedDamage)
                       message: drill needs a schedule
                   description: >-
-                    Of a WorkloadSnapshot with a schedule: restore backups from the bucket into temporary claims, one
-                    volume at a time, to prove that they can be recovered. It can be changed.
+                    Configures drills, which are periodic restore tests. A drill restores backups from the bucket
+                    into temporary PVCs, one volume at a time, and verifies them. You can change this field. Applies
+                    only to scheduled snapshots.
                   properties:
                     schedule:
                       type: string
                       minLength: 1
                       maxLength: 256
                       description: >-
-                        When the latest backup is restored, as the schedule of a WorkloadSnapshot, and in the timeZone of the
-                        source. The first drill begins as soon as there is a backup.
+                        Cron schedule on which to test the latest backup, in the timeZone of the source
+                        WorkloadSnapshot. The first drill starts as soon as a backup exists.
                     olderBackups:
                       type: integer
                       minimum: 0
                       maximum: 100
                       default: 1
-                      description: How many of the other backups each drill restores as well, in turn.
+                      description: Number of older backups that each drill also restores, in rotation.
                     storageClassName:
                       type: string
                       maxLength: 253
                       description: >-
-                        Class of the temporary claims. Default: that of the workload's claim, or else the cluster's.
+                        StorageClass of the temporary PVCs. Default: the StorageClass of the workload's PVC,
+                        otherwise the cluster's default.
                     timeoutSeconds:
                       type: integer
                       format: int64
@@ -309,8 +318,8 @@ spec:
                       maxItems: 1100
                       items: {type: string, maxLength: 253}
                       description: >-
-                        Names of damaged or lost backups, and of missing keys, that you know of. They raise no alert,
-                        and do not count as good. It can be set without a schedule.
+                        Names of damaged or lost backups, and of missing keys, that you are aware of. They stop
+                        triggering alerts, but still do not count as good backups. Does not require drill.schedule.
                 tokenSecretRef:
                   type: string
                   minLength: 1
@@ -324,8 +333,9 @@ spec:
                   pattern: ^([0-9]{1,7}[hms])+$
                   default: 2h
                   description: >-
-                    How long the export exists, such as 45m or 36h: from its creation, and running downloads end
-                    then; or from when all is at the destination.
+                    Lifetime of the export, such as 45m or 36h. For downloads, it starts when the export is created,
+                    and running downloads are interrupted when it ends. With a destination, it starts when all data
+                    is stored.
             status:
               type: object
               default: {observedGeneration: 0} # so that a new object does not look healthy
@@ -338,9 +348,10 @@ spec:
                   type: string
                   enum: [Pending, Ready, Terminated, Running, Succeeded, Scheduled]
                   description: >-
-                    Pending: the condition Ready says what it waits for. Ready: it can be downloaded.
-                    Terminated: it has expired, and is deleted an hour later. Running: it is being stored at its
-                    destination. Succeeded: it is there. Scheduled: each snapshot of a schedule is stored.
+                    Current phase. Pending: the export is waiting; see the Ready condition. Ready: the data can be
+                    downloaded. Terminated: the export has expired, and is deleted an hour later. Running: the data
+                    is being stored at the destination. Succeeded: all data is stored. Scheduled: the export stores
+                    each snapshot of a schedule.
                 tokenSecretRef:
                   type: string
                   maxLength: 253
@@ -351,10 +362,10 @@ spec:
                   description: When the export expires.
                 push:
                   type: object
-                  description: How far the data are on their way to the destination.
+                  description: Progress of the transfer to the destination.
                   properties:
-                    progress: {type: string, maxLength: 8, description: "Part of the volume that is there, such as 47%."}
-                    storedBytes: {type: integer, format: int64, minimum: 0, description: Bytes that the server has.}
+                    progress: {type: string, maxLength: 8, description: "Percentage of the volume that is stored, such as 47%."}
+                    storedBytes: {type: integer, format: int64, minimum: 0, description: Number of bytes stored at the destination.}
                     resumedBytes:
                       type: integer
                       format: int64
@@ -364,47 +375,53 @@ spec:
                       type: string
                       maxLength: 160
                       description: >-
-                        Checksum of the object, as sha256:HEX, which an Import takes as checksum; or digest of the
-                        container image.
-                    completionTime: {type: string, format: date-time, description: When all of it was there.}
+                        Digest of the container image, or checksum of the object as sha256:HEX. You can use the
+                        checksum in an Import.
+                    completionTime: {type: string, format: date-time, description: When the transfer completed.}
                     version: &version
                       type: string
                       maxLength: 256
-                      description: In a bucket with versions, the versionId of the object; of a WorkloadSnapshot, that of the volume's index.
+                      description: >-
+                        The versionId of the object, if the bucket has versioning. For a WorkloadSnapshot, this is
+                        the versionId of the volume's index.
                     lockedUntil: &locked
                       type: string
                       format: date-time
-                      description: With objectLock, until when all that a recovery needs is locked.
+                      description: >-
+                        Time until which all objects needed for a recovery are locked. Set only with objectLock.
                     manifests:
                       type: string
                       maxLength: 4096
                       description: >-
-                        Of a WorkloadSnapshot: the object with everything that kubectl apply needs on another cluster.
+                        The stored manifests, which you can apply to restore the workload in another cluster. Set
+                        only for a WorkloadSnapshot.
                     objectsLeftOut: &objects
                       type: array
                       maxItems: 64
                       items: {type: string, maxLength: 512}
-                      description: Objects of the application that the backup lacks, each with the reason. Of a schedule, the latest backup.
+                      description: >-
+                        Kubernetes objects of the application that are missing from the backup, each with the
+                        reason. For a schedule, this describes the latest backup.
                     storingManifests:
                       type: boolean
-                      description: An agent of version 0.1.0 was asked to store the manifests, used by Decant itself.
+                      description: For internal use. True if an agent of version 0.1.0 was asked to store the manifests.
                     missingVolumes: &missing
                       type: array
                       maxItems: 1024
                       items: {type: string, maxLength: 253}
-                      description: Claims that the WorkloadSnapshot has left out. If there are any, the backup is partial.
+                      description: PVCs that the WorkloadSnapshot has left out. If there are any, the backup is partial.
                     volumes:
                       type: array
                       maxItems: 256
-                      description: Of a WorkloadSnapshot, each volume.
+                      description: Progress of each volume of a WorkloadSnapshot.
                       items:
                         type: object
                         required: [name]
                         properties:
-                          name: {type: string, maxLength: 253, description: Name of the claim.}
-                          url: {type: string, maxLength: 4096, description: "The object, once it is there."}
-                          progress: {type: string, maxLength: 8, description: Part of the volume that is there.}
-                          storedBytes: {type: integer, format: int64, minimum: 0, description: Bytes that the server has.}
+                          name: {type: string, maxLength: 253, description: Name of the PVC.}
+                          url: {type: string, maxLength: 4096, description: "URL of the object, once it is stored."}
+                          progress: {type: string, maxLength: 8, description: Percentage of the volume that is stored.}
+                          storedBytes: {type: integer, format: int64, minimum: 0, description: Number of bytes stored at the destination.}
                           resumedBytes:
                             type: integer
                             format: int64
@@ -414,21 +431,21 @@ spec:
                           content:
                             type: string
                             enum: [kubevirt, archive]
-                            description: The contentType of an Import of the object.
-                          digest: {type: string, maxLength: 160, description: The checksum of an Import of the object.}
+                            description: The contentType to use when you import the object.
+                          digest: {type: string, maxLength: 160, description: The checksum to use when you import the object.}
                           version: *version
                           completionTime:
                             type: string
                             format: date-time
-                            description: When all of it was there, and had been read back.
+                            description: When the volume was completely stored and verified.
                 lastBackupTime:
                   type: string
                   format: date-time
-                  description: Of a schedule, when the last complete backup was stored. Not set if there never was one.
+                  description: When the schedule's last complete backup was stored. Not set before the first one.
                 backupDeadline:
                   type: string
                   format: date-time
-                  description: Of a schedule, when the next complete backup is overdue.
+                  description: When the schedule's next complete backup becomes overdue.
                 objectsLeftOut: *objects
                 lastRestoreTime:
                   type: string
@@ -436,7 +453,7 @@ spec:
                   description: When a drill last restored the latest backup. Not set if none ever did.
                 drill:
                   type: object
-                  description: How far drills are. The condition Proven sums it up.
+                  description: State of the drills (restore tests). The Proven condition summarizes it.
                   properties:
                     enabledTime: {type: string, format: date-time, description: When spec.drill was first seen.}
                     startTime: {type: string, format: date-time, description: When the last drill began.}
@@ -444,61 +461,64 @@ spec:
                       type: string
                       format: date-time
                       description: When a drill last ended with a result for each of its backups.
-                    deadline: {type: string, format: date-time, description: When the next such end is overdue.}
-                    id: {type: integer, format: int64, description: "Part of the names of temporary claims, used by Decant itself."}
+                    deadline: {type: string, format: date-time, description: When the next complete drill becomes overdue.}
+                    id: {type: integer, format: int64, description: For internal use. Part of the names of temporary PVCs.}
                     running:
                       type: object
-                      description: What is being restored.
+                      description: The backup that is currently being restored.
                       properties:
                         backup: {type: string, maxLength: 253, description: Name of the backup.}
-                        startTime: {type: string, format: date-time, description: When restoring it began.}
-                        volume: {type: integer, minimum: 0, description: How many of its volumes are restored.}
-                        older: {type: integer, minimum: 0, description: "Which of the drill's older backups it is; 0: the latest."}
+                        startTime: {type: string, format: date-time, description: When the restore of this backup started.}
+                        volume: {type: integer, minimum: 0, description: Number of volumes restored so far.}
+                        older: {type: integer, minimum: 0, description: "Position of this backup among the older backups that the drill tests, or 0 for the latest backup."}
                     failure:
                       type: object
-                      description: Set if the last drill had no result, for a reason that is not in the backup.
+                      description: Set if the last drill could not finish for a reason unrelated to the backup.
                       properties:
-                        message: {type: string, maxLength: 1200, description: Why.}
-                        count: {type: integer, minimum: 0, description: Drills in a row that have failed.}
-                        retryTime: {type: string, format: date-time, description: When it is repeated at the latest.}
+                        message: {type: string, maxLength: 1200, description: Cause of the failure.}
+                        count: {type: integer, minimum: 0, description: Number of consecutive failed drills.}
+                        retryTime: {type: string, format: date-time, description: Latest time at which the drill is retried.}
                 storing:
                   type: object
                   required: [name]
-                  description: Of a schedule, the snapshot that is being stored.
+                  description: The scheduled snapshot that is currently being stored.
                   properties:
                     name: {type: string, maxLength: 253, description: Name of the WorkloadSnapshot.}
                     schedule: &taken
                       type: object
-                      description: Which schedule has taken the snapshot, used by Decant itself.
+                      description: For internal use. The schedule that took the snapshot.
                       properties:
                         uid: {type: string, maxLength: 64, description: UID of the schedule.}
-                        number: {type: integer, format: int64, description: Later snapshots have higher numbers.}
+                        number: {type: integer, format: int64, description: Sequence number. Later snapshots have higher numbers.}
                 givenUp: *taken
-                timeZone: {type: string, maxLength: 64, description: "Of a schedule, the zone of drills and of the periods of retention."}
+                timeZone: {type: string, maxLength: 64, description: "Time zone of the schedule, which also applies to drills and retention periods."}
                 unfinished:
                   type: array
                   maxItems: 100
                   items: {type: string, maxLength: 253}
                   description: >-
-                    Of a schedule, snapshots that were given up. With snapshotsToKeep, what was stored of them is deleted.
+                    Scheduled backups that were abandoned. If snapshotsToKeep is set, their partial data is deleted.
                 lost:
                   type: array
                   maxItems: 100
                   items: {type: string, maxLength: 253}
-                  description: Of a schedule, backups that have vanished from the bucket, for as long as they would be kept.
+                  description: >-
+                    Scheduled backups that have disappeared from the bucket. Each is listed for as long as retention
+                    would have kept it.
                 adoptedFrom:
                   type: array
                   maxItems: 16
                   items: {type: string, maxLength: 36}
-                  description: Of a schedule, spec.adoptFrom once those backups are adopted.
+                  description: The value of spec.adoptFrom, once those backups have been adopted.
                 replacedOwner:
                   type: string
                   maxLength: 64
-                  description: Of a schedule, the UID of the VolumeExport from which it has taken over the url.
+                  description: UID of the VolumeExport from which this scheduled export took over the url.
                 snapshots:
                   type: array
                   maxItems: 1100
-                  description: Of a schedule, the snapshots that are in the bucket. Only the latest are listed if all are kept.
+                  description: >-
+                    The schedule's backups in the bucket. If all backups are kept, only the most recent are listed.
                   items:
                     type: object
                     required: [name]
@@ -507,61 +527,69 @@ spec:
                       changesSince:
                         type: string
                         maxLength: 253
-                        description: The snapshot whose unchanged blocks it uses. Not set if it is stored as a whole.
-                      manifests: {type: string, maxLength: 4096, description: What kubectl apply needs on another cluster.}
-                      storedBytes: {type: integer, format: int64, minimum: 0, description: Size of its volumes in the bucket.}
+                        description: The backup on which this incremental backup is based. Not set for a full backup.
+                      manifests: {type: string, maxLength: 4096, description: "The stored manifests, which you can apply to restore the backup in another cluster."}
+                      storedBytes: {type: integer, format: int64, minimum: 0, description: Size of the backup's volumes in the bucket.}
                       missingVolumes: *missing
                       leftOut:
                         type: string
                         maxLength: 1300
-                        description: What could not be kept, such as sockets, of the first volume that has such files.
+                        description: >-
+                          Files that could not be backed up, such as sockets. Only the first affected volume is
+                          reported.
                       lastCopyOf:
                         type: array
                         maxItems: 256
                         items: {type: string, maxLength: 253}
-                        description: Its volumes that no later backup has. It is not deleted while there are any.
-                      restoreTime: {type: string, format: date-time, description: When a drill last restored it.}
-                      drillTime: {type: string, format: date-time, description: When a drill last tried to.}
-                      damage: {type: string, maxLength: 300, description: Why it cannot be restored. It does not count as good.}
-                      key: {type: string, maxLength: 12, description: How the public key begins with which it is encrypted.}
+                        description: >-
+                          Volumes that no later backup contains. The backup is kept while this list is not empty.
+                      restoreTime: {type: string, format: date-time, description: When a drill last restored this backup.}
+                      drillTime: {type: string, format: date-time, description: When a drill last attempted to restore this backup.}
+                      damage: {type: string, maxLength: 300, description: Why the backup cannot be restored. Retention does not count a damaged backup as a good one.}
+                      key: {type: string, maxLength: 12, description: First characters of the public key with which the backup is encrypted.}
                       access:
                         type: string
                         enum: [KeyMissing, Archived, Refused]
                         description: >-
-                          Set if it cannot be read. KeyMissing: the Secret lacks its key. Archived: the store has to
-                          restore its objects first. Refused: the store does not hand them out.
-                      outdated: {type: string, maxLength: 300, description: "Set if no rule keeps it: why it is not deleted yet."}
+                          Set if the backup cannot be read. KeyMissing: its key is not in the Secret. Archived: its
+                          objects must first be restored from archive storage. Refused: the store denies access to
+                          them.
+                      outdated: {type: string, maxLength: 300, description: "Why the backup has not been deleted yet, although no retention rule keeps it."}
                       suspect:
                         type: boolean
-                        description: Another backup of its chain is damaged. It does not count as good until a drill has restored it.
+                        description: >-
+                          True if another backup in the same chain is damaged. This backup does not count as a good
+                          one until a drill has restored it.
                       lockedUntil: *locked
                       keptAs:
                         type: array
                         maxItems: 4
                         items: {type: string, enum: [daily, weekly, monthly, yearly]}
-                        description: The periods of spec.retention for which it stands.
+                        description: The periods of spec.retention for which this backup is kept.
                       hold:
                         type: string
                         enum: [Pending, Marked, Incomplete, Foreign]
                         description: >-
-                          Set while it is held. Pending: the bucket has no .decant-hold yet. Marked: it has. Incomplete: the
-                          backup was partly deleted before. Foreign: somebody else has put one there.
+                          State of the hold on this backup. Pending: the .decant-hold marker is not in the bucket
+                          yet. Marked: the marker is stored. Incomplete: part of the backup had already been
+                          deleted. Foreign: someone else created the marker.
                       schedule: *taken
-                      startTime: {type: string, format: date-time, description: When storing it began.}
-                      completionTime: {type: string, format: date-time, description: When all of it was there.}
+                      startTime: {type: string, format: date-time, description: When the backup started.}
+                      completionTime: {type: string, format: date-time, description: When the transfer completed.}
                 links:
                   type: object
-                  description: Where to download it, while it is Ready.
+                  description: Download URLs. Set while the phase is Ready.
                   properties:
                     internal: &link
                       type: object
-                      description: "internal: for clients in the cluster. external: for clients anywhere."
+                      description: Use the internal links from inside the cluster, and the external links from outside.
                       properties:
                         cert:
                           type: string
                           maxLength: 1048576
                           description: >-
-                            Certificate authority of the gateway, in PEM. Empty if clients know it anyway.
+                            PEM-encoded CA certificate of the gateway. Empty if clients are expected to trust it
+                            already.
                         volumes:
                           type: array
                           maxItems: 256
@@ -570,16 +598,16 @@ spec:
                             type: object
                             required: [name]
                             properties:
-                              name: {type: string, maxLength: 253, description: Name of the claim or VolumeSnapshot.}
+                              name: {type: string, maxLength: 253, description: Name of the PVC or VolumeSnapshot.}
                               formats:
                                 type: array
                                 maxItems: 16
-                                description: The formats in which it can be downloaded.
+                                description: The formats in which the volume can be downloaded.
                                 items:
                                   type: object
                                   required: [format, url]
                                   properties:
-                                    format: {type: string, maxLength: 32, description: "Of a disk raw, gzip, zstd or qcow2; of files tar, tar.gz or tar.zst."}
+                                    format: {type: string, maxLength: 32, description: "Format of the download: raw, gzip, zstd or qcow2 for a disk, and tar, tar.gz or tar.zst for files."}
                                     url: {type: string, maxLength: 2048, description: URL of the file.}
                                     size:
                                       type: integer
@@ -590,12 +618,12 @@ spec:
                                       type: string
                                       maxLength: 160
                                       description: >-
-                                        Checksum of the file, as sha256:HEX, once it is known. An Import takes
-                                        it as checksum.
+                                        Checksum of the file, as sha256:HEX, once it is known. You can use it as the
+                                        checksum of an Import.
                         manifests:
                           type: array
                           maxItems: 16
-                          description: Documents with which another cluster imports all volumes.
+                          description: Manifests that import all volumes into another cluster.
                           items:
                             type: object
                             required: [type, url]
@@ -604,64 +632,69 @@ spec:
                                 type: string
                                 maxLength: 64
                                 description: >-
-                                  all: everything that kubectl apply needs there. auth-header-secret: only the
+                                  all: every object to apply in the other cluster. auth-header-secret: only the
                                   Secret with the token.
                               url: {type: string, maxLength: 2048, description: URL of the document.}
                     external: *link
                 contents:
                   type: array
                   maxItems: 256
-                  description: What each volume is, and what of it the export lacks; once it is ready, or stored.
+                  description: >-
+                    Describes the content of each volume, and anything that could not be exported. Set once the
+                    volume is ready for download or stored.
                   items:
                     type: object
                     required: [name]
                     properties:
-                      name: {type: string, maxLength: 253, description: Name of the claim or VolumeSnapshot.}
-                      contentType: {type: string, enum: [kubevirt, archive], description: The contentType of an Import of it.}
+                      name: {type: string, maxLength: 253, description: Name of the PVC or VolumeSnapshot.}
+                      contentType: {type: string, enum: [kubevirt, archive], description: The contentType to use when you import the volume.}
                       exact:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
-                        description: The field exact of an Import that brings the volume back as it was.
+                        description: The value for spec.exact of an Import that restores the volume exactly.
                       leftOut:
                         type: string
                         maxLength: 1024
-                        description: What could not be kept, such as sockets. Not set if the export has all of the volume.
+                        description: >-
+                          Files that could not be exported, such as sockets. Not set if the export is complete.
                 sourceUID: {type: string, maxLength: 64, description: UID of the WorkloadSnapshot.}
                 definitions:
                   type: array
                   maxItems: 512
-                  description: The claims, and the workload of a WorkloadSnapshot, as another cluster needs them.
+                  description: >-
+                    Manifests of the PVCs, and of the workload of a WorkloadSnapshot, prepared for use in another
+                    cluster.
                   items:
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 servers:
                   type: array
                   maxItems: 256
-                  description: Who serves each volume, used by Decant itself.
+                  description: For internal use. The agent or worker pod that serves each volume.
                   items:
                     type: object
                     required: [volume]
                     properties:
                       volume: {type: string, maxLength: 253, description: Name of the volume.}
-                      id: {type: string, maxLength: 128, description: How the agent knows it.}
-                      node: {type: string, maxLength: 253, description: Node that serves it.}
-                      agent: {type: string, maxLength: 128, description: Address of the agent or worker pod there.}
-                      bundle: {type: string, maxLength: 127, description: "Bundle of that agent, unless it is Decant's own."}
+                      id: {type: string, maxLength: 128, description: ID of the export on the agent.}
+                      node: {type: string, maxLength: 253, description: Node that serves the volume.}
+                      agent: {type: string, maxLength: 128, description: Address of the agent or worker pod.}
+                      bundle: {type: string, maxLength: 127, description: Name of the bundle (a CSI driver's pods with an embedded agent) that serves the volume. Not set for Decant's own agents.}
                       worker: {type: string, maxLength: 63, description: Name in the certificate of the worker pod.}
                       generation:
                         type: integer
                         format: int64
                         minimum: 0
-                        description: Rises whenever somebody may have written the volume.
+                        description: Incremented whenever the volume may have been modified.
                 conditions:
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   description: >-
-                    Ready: whether it can be downloaded, or what it is waiting for. Intact: what the
-                    bucket shows of the backups. Proven: what drills have found.
-                    Reconciling or Stalled is present while the object is in progress or has failed.
+                    The Ready condition reports whether the export is available, or what it is waiting for. Intact
+                    reports whether the bucket still contains all backups, and Proven reports the result of drills.
+                    Reconciling is present while work is in progress, and Stalled after a failure.
                   items:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]

@@ -33,13 +33,13 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            Restores a workload and its volumes from a WorkloadSnapshot of the same namespace. Deleting it afterwards
-            deletes no data.
+            A WorkloadRestore restores a workload and its volumes from a WorkloadSnapshot in the same namespace.
+            Deleting a completed WorkloadRestore does not delete any data.
           required: [spec]
           properties:
             spec:
               type: object
-              description: It cannot be changed.
+              description: What to restore, and how. The spec is immutable.
               required: [target, snapshotName]
               x-kubernetes-validations:
                 - rule: self == oldSelf
@@ -48,8 +48,8 @@ spec:
                 target:
                   type: object
                   description: >-
-                    What to restore. With the name of the snapshot's source, that is replaced. With another name, a new
-                    workload is created, which does not run until you start it.
+                    The workload to restore. If it has the name of the snapshot's source, that workload is replaced.
+                    With any other name, a new workload is created, which stays stopped until you start it.
                   required: [kind]
                   x-kubernetes-validations:
                     - rule: has(self.name) || self.kind == 'PersistentVolumeClaim'
@@ -67,18 +67,19 @@ spec:
                     apiGroup:
                       type: string
                       maxLength: 253
-                      description: "API group of the target, without a version. Default: that of the kind."
+                      description: >-
+                        API group of the target, without a version. Default: the group that the kind belongs to.
                     kind:
                       type: string
                       enum: [VirtualMachine, StatefulSet, Deployment, PersistentVolumeClaim]
                       description: >-
-                        Kind of the target: that of the snapshot's source, or PersistentVolumeClaim to restore claims
-                        alone.
+                        Kind of the target. Use the kind of the snapshot's source, or PersistentVolumeClaim to
+                        restore only the PVCs.
                     name:
                       type: string
                       minLength: 1
                       maxLength: 253
-                      description: "Name of the target. Default for PersistentVolumeClaim: all claims of the snapshot."
+                      description: "Name of the target. Default for PersistentVolumeClaim: all PVCs of the snapshot."
                       x-kubernetes-validations:
                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
                           messageExpression: >-
@@ -99,34 +100,35 @@ spec:
                   enum: [FailImmediate, StopTarget]
                   default: FailImmediate
                   description: >-
-                    If the target runs. FailImmediate: the restore is refused. StopTarget: the target is stopped when all
-                    data is copied, and started again afterwards.
+                    What to do if the target is running. FailImmediate: reject the restore. StopTarget: stop the
+                    target once all data is copied, and start it again afterwards.
                 storageClassName:
                   type: string
                   minLength: 1
                   maxLength: 253
-                  description: "Storage class of the restored volumes. Default: as in the snapshot."
+                  description: "StorageClass of the restored PVCs. Default: the StorageClass recorded in the snapshot."
                 undo:
                   type: object
                   default: {}
                   description: >-
-                    The WorkloadSnapshot that is taken of the old claims when the target has stopped. Restoring it undoes
-                    this restore.
+                    Configures the WorkloadSnapshot that Decant takes of the existing PVCs after the target has
+                    stopped. Restore that snapshot to undo this restore.
                   properties:
                     policy:
                       type: string
                       enum: [IfPossible, Required, Never]
                       default: IfPossible
                       description: >-
-                        IfPossible: where it cannot be taken, the restore goes on with a warning. Required: it fails then,
-                        and all is as before. Never: none is taken.
+                        Whether to take the snapshot. IfPossible: continue with a warning if it cannot be taken.
+                        Required: fail in that case, and leave the workload unchanged. Never: do not take it.
                     timeoutSeconds:
                       type: integer
                       format: int64
                       minimum: 1
                       maximum: 86400
                       default: 120
-                      description: How long the stopped target waits for the snapshot to be ready.
+                      description: >-
+                        How long to wait for the snapshot to become ready. The target is stopped during this time.
                     ttlSeconds:
                       type: integer
                       format: int64
@@ -144,35 +146,38 @@ spec:
                 phase:
                   type: string
                   enum: [InProgress, Succeeded, Failed]
-                  description: How far the restore is.
-                startTime: {type: string, format: date-time, description: When it began.}
-                restoreTime: {type: string, format: date-time, description: When it was complete.}
+                  description: Current phase of the restore.
+                startTime: {type: string, format: date-time, description: When the restore started.}
+                restoreTime: {type: string, format: date-time, description: When the restore completed.}
                 replacing:
                   type: boolean
-                  description: All data is copied, and the old claims are being replaced.
+                  description: True once all data is copied and Decant has started to replace the old PVCs.
                 undo:
                   type: object
-                  description: The snapshot of the old claims. Not set if there is no data to replace.
+                  description: The snapshot of the old PVCs. Not set if there is no data to replace.
                   required: [phase, snapshotName]
                   properties:
                     phase:
                       type: string
                       enum: [Taking, Ready, Skipped]
-                      description: "Ready: it has what was replaced, until its ttlSeconds are over. Skipped: there is none."
+                      description: >-
+                        State of the snapshot. Ready: it contains the replaced data, and is kept until its
+                        ttlSeconds have elapsed. Skipped: no snapshot was taken.
                     snapshotName: {type: string, maxLength: 253, description: Name of the WorkloadSnapshot.}
-                    startTime: {type: string, format: date-time, description: When it began.}
-                    message: {type: string, maxLength: 32768, description: Why it was skipped.}
-                targetUID: {type: string, maxLength: 64, description: UID of the target that existed when the restore began. No other one is changed.}
+                    startTime: {type: string, format: date-time, description: When the restore started.}
+                    message: {type: string, maxLength: 32768, description: Why the snapshot was skipped.}
+                targetUID: {type: string, maxLength: 64, description: UID of the target that existed when the restore began. Decant modifies only the object with this UID.}
                 stopped:
                   type: boolean
-                  description: The restore has stopped the target, and has not started it again yet.
+                  description: Set while the restore has stopped the target and has not started it again yet.
                 whenScaled:
                   type: string
                   enum: [Delete]
                   description: >-
-                    The StatefulSet had persistentVolumeClaimRetentionPolicy.whenScaled: Delete. It has Retain while it is stopped.
-                replicas: {type: integer, format: int64, minimum: 0, description: How many pods the target had.}
-                runStrategy: {type: string, maxLength: 64, description: Run strategy that a virtual machine had.}
+                    Set if the StatefulSet had persistentVolumeClaimRetentionPolicy.whenScaled: Delete. Decant
+                    changes the policy to Retain while the StatefulSet is stopped.
+                replicas: {type: integer, format: int64, minimum: 0, description: Number of replicas before the target was stopped.}
+                runStrategy: {type: string, maxLength: 64, description: Run strategy of the VM before it was stopped.}
                 volumes:
                   type: array
                   maxItems: 256
@@ -181,29 +186,31 @@ spec:
                     type: object
                     required: [claimName, copyName, volumeSnapshotName]
                     properties:
-                      claimName: {type: string, maxLength: 253, description: The claim.}
-                      copyName: {type: string, maxLength: 253, description: The claim that is filled first.}
-                      volumeSnapshotName: {type: string, maxLength: 253, description: Where the data comes from.}
+                      claimName: {type: string, maxLength: 253, description: Name of the PVC.}
+                      copyName: {type: string, maxLength: 253, description: Name of the temporary PVC into which the data is copied first.}
+                      volumeSnapshotName: {type: string, maxLength: 253, description: Name of the VolumeSnapshot that provides the data.}
                       volumeName: {type: string, maxLength: 253, description: The new PersistentVolume.}
-                      reclaimPolicy: {type: string, maxLength: 64, description: Reclaim policy of that.}
-                      replacedUID: {type: string, maxLength: 64, description: UID of the claim that is replaced. No other one is deleted.}
-                      nearClaim: {type: string, maxLength: 253, description: The new volume is created where the volume of this claim is.}
+                      reclaimPolicy: {type: string, maxLength: 64, description: Reclaim policy of the new PersistentVolume.}
+                      replacedUID: {type: string, maxLength: 64, description: UID of the PVC that is replaced. Decant deletes only the PVC with this UID.}
+                      nearClaim: {type: string, maxLength: 253, description: The new volume is provisioned in the same location as the volume of this PVC.}
                       replica: {type: integer, format: int64, minimum: 0, description: Volumes with the same number are created on the same node.}
-                      restoreSize: {type: string, maxLength: 64, description: The least size of the volume.}
+                      restoreSize: {type: string, maxLength: 64, description: Minimum size of the volume.}
                       claim:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
-                        description: Labels, annotations and spec of the claim.
-                warning: {type: string, maxLength: 512, description: What a copy of a virtual machine cannot have of the original.}
+                        description: Labels, annotations and spec of the PVC.
+                warning: {type: string, maxLength: 512, description: Describes state of the original VM that its copy does not receive.}
                 claimsNotRestored:
                   type: array
                   maxItems: 256
-                  description: Claims of the workload that are not in the snapshot, and stay as they are.
+                  description: PVCs of the workload that are not in the snapshot and are left unchanged.
                   items: {type: string, maxLength: 1024}
                 missing:
                   type: array
                   maxItems: 256
-                  description: Secrets, ConfigMaps and ServiceAccounts that the workload needs, and that did not exist.
+                  description: >-
+                    Secrets, ConfigMaps and ServiceAccounts that the workload needs, but that did not exist when the
+                    restore started.
                   items:
                     type: object
                     required: [kind, name]
@@ -213,7 +220,7 @@ spec:
                 revisions:
                   type: array
                   maxItems: 2
-                  description: Of a virtual machine, the ControllerRevisions that are created for its instance type and its preference.
+                  description: The ControllerRevisions to create for the instance type and preference of a VM.
                   items:
                     type: object
                     required: [of, name, data]
@@ -225,15 +232,15 @@ spec:
                 workload:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
-                  description: The workload as it will be.
+                  description: Manifest of the restored workload.
                 conditions:
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   description: >-
-                    Complete: whether all is restored, and what is missing.
-                    Reconciling or Stalled is present while the object is in progress or has failed.
+                    The Complete condition reports whether the restore has finished, or what it is waiting for.
+                    Reconciling is present while work is in progress, and Stalled after a failure.
                   items:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]

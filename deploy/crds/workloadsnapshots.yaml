@@ -36,8 +36,8 @@ spec:
         openAPIV3Schema:
           type: object
           description: >-
-            A snapshot of all volumes of a workload in the same namespace, with the definitions that are needed to
-            restore it.
+            A WorkloadSnapshot captures all volumes of a workload in the same namespace, together with the manifests
+            that are needed to restore it.
           required: [spec]
           properties:
             spec:
@@ -47,17 +47,17 @@ spec:
                 - rule: has(self.schedule) == has(oldSelf.schedule)
                   message: schedule cannot be added or removed; create another WorkloadSnapshot
                 - rule: has(self.schedule) || !has(self.snapshotsToKeep)
-                  message: snapshotsToKeep is for snapshots on schedule; expected schedule as well
+                  message: snapshotsToKeep applies only to scheduled snapshots; set schedule as well
                 - rule: has(self.schedule) || !(has(self.retention) || has(self.timeZone) || has(self.backupRequest))
-                  message: retention, timeZone and backupRequest are for snapshots on schedule; expected schedule as well
+                  message: retention, timeZone and backupRequest apply only to scheduled snapshots; set schedule as well
                 - rule: "!has(self.retention) || !has(self.ttlSeconds)"
-                  message: ttlSeconds would delete what retention keeps; expected one of them
+                  message: ttlSeconds would delete what retention keeps; set only one of them
                 - rule: "!has(self.schedule) || !has(self.hold)"
-                  message: hold is for one snapshot; set it on a snapshot that the schedule has taken
+                  message: hold applies to a single snapshot; set it on a snapshot that the schedule has taken
               properties:
                 source:
                   type: object
-                  description: The workload. It cannot be changed.
+                  description: The workload to snapshot. This field is immutable.
                   required: [kind]
                   x-kubernetes-validations:
                     - rule: self == oldSelf
@@ -65,9 +65,9 @@ spec:
                     - rule: "has(self.names) && self.kind == 'PersistentVolumeClaim' ? !has(self.name) && !has(self.selector) : has(self.name) != has(self.selector)"
                       message: "missing source: expected either name or selector, or names"
                     - rule: "!has(self.names) || has(self.name) || self.kind == 'PersistentVolumeClaim'"
-                      message: names are those of claims; expected kind PersistentVolumeClaim
+                      message: names lists PVCs; expected kind PersistentVolumeClaim
                     - rule: "!has(self.selector) || self.kind == 'PersistentVolumeClaim'"
-                      message: selector selects claims; expected kind PersistentVolumeClaim
+                      message: selector selects PVCs; expected kind PersistentVolumeClaim
                     - rule: >-
                         !has(self.apiGroup) || self.apiGroup ==
                         (self.kind in ['Deployment', 'StatefulSet'] ? 'apps' :
@@ -81,7 +81,8 @@ spec:
                     apiGroup:
                       type: string
                       maxLength: 253
-                      description: "API group of the workload, without a version. Default: that of the kind."
+                      description: >-
+                        API group of the workload, without a version. Default: the group that the kind belongs to.
                     kind:
                       type: string
                       enum: [VirtualMachine, StatefulSet, Deployment, Pod, PersistentVolumeClaim]
@@ -101,22 +102,23 @@ spec:
                       minItems: 1
                       maxItems: 256
                       items: {type: string, minLength: 1, maxLength: 253}
-                      description: "Instead of a name: these claims. With a workload: further claims."
+                      description: >-
+                        Names of PVCs to snapshot, either instead of name or in addition to the PVCs of a workload.
                     selector:
                       type: object
                       description: >-
-                        Instead of a name: all claims with these labels. An empty selector takes all claims of the
+                        Selects PVCs by label instead of by name. An empty selector matches all PVCs in the
                         namespace.
                       properties:
                         matchLabels:
                           type: object
                           maxProperties: 32
-                          description: Labels and their values.
+                          description: Labels that a PVC must have.
                           additionalProperties: {type: string, maxLength: 63}
                         matchExpressions:
                           type: array
                           maxItems: 16
-                          description: Conditions on labels.
+                          description: Label selector requirements that a PVC must meet.
                           items:
                             type: object
                             required: [key, operator]
@@ -137,65 +139,65 @@ spec:
                   maximum: 86400
                   default: 300
                   description: >-
-                    The snapshot fails if the volumes are not taken within this time. Copying the data elsewhere, which
-                    some storage does afterwards, may take longer: see readyTimeoutSeconds.
+                    The snapshot fails if the volume snapshots are not taken within this time. Some storage systems
+                    then need longer to upload the data; readyTimeoutSeconds limits that.
                 readyTimeoutSeconds:
                   type: integer
                   format: int64
                   minimum: 1
                   description: >-
-                    The snapshot fails if its volumes are taken, and cannot be read this long after it began. Default:
-                    86400, one day.
+                    The snapshot fails if its volume snapshots were taken, but are still not ready to use this long
+                    after it started. Default: 86400 (one day).
                 ttlSeconds:
                   type: integer
                   format: int64
                   minimum: 1
                   description: >-
-                    The snapshot is deleted when so much time has passed since it was created, with its VolumeSnapshots.
-                    It stays while it is being restored or exported, and if it is a schedule's last copy of a claim.
-                    Default: it stays until you delete it.
+                    Delete the snapshot and its VolumeSnapshots this long after its creation. A snapshot is kept
+                    while it is being restored or exported, or while it is a schedule's last copy of a PVC. Default:
+                    keep it until you delete it.
                 schedule:
                   type: string
                   minLength: 1
                   maxLength: 256
                   description: >-
-                    Take snapshots at these times instead of one now, as in a CronJob: five fields, or a word such as
-                    @daily or @every 12h. Each is a WorkloadSnapshot with this name and the time in UTC.
+                    Take snapshots on this schedule instead of once. The syntax is that of a CronJob: five fields,
+                    or a macro such as @daily or @every 12h. Each run creates a WorkloadSnapshot whose name is this
+                    object's name followed by the time in UTC.
                 timeZone:
                   type: string
                   minLength: 1
                   maxLength: 64
-                  description: "Of schedule and retention, such as Europe/Berlin. Default: UTC."
+                  description: "Time zone for schedule and retention, such as Europe/Berlin. Default: UTC."
                 backupRequest:
                   type: string
                   minLength: 1
                   maxLength: 253
                   description: >-
-                    With schedule: any text. Each time it changes, one snapshot is taken at once, even with suspend, and the
-                    schedule's VolumeExports store it.
-                hold: {type: boolean, description: "Neither retention nor ttlSeconds deletes this snapshot."}
-                suspend: {type: boolean, description: "With schedule: take none for now."}
+                    Set this field to any new value to take a snapshot immediately, even if the schedule is
+                    suspended. The schedule's VolumeExports then store it. Requires schedule.
+                hold: {type: boolean, description: Protects this snapshot from deletion by retention rules and ttlSeconds.}
+                suspend: {type: boolean, description: Pauses the schedule.}
                 snapshotsToKeep:
                   type: integer
                   format: int32
                   minimum: 1
                   description: >-
-                    With schedule: how many complete snapshots to keep. The oldest are deleted first, but never the
-                    last copy of a claim. Default: all, or with retention 1.
+                    Number of complete snapshots to keep. The oldest are deleted first, but never the last copy of a
+                    PVC. Requires schedule. Default: all, or 1 if retention is set.
                 retention:
                   type: object
                   description: >-
-                    With schedule: also keep the first complete snapshot of each of the latest days, weeks, months and years.
-                    Only periods
-                    that have one count. They begin in the schedule's timeZone, and weeks on Monday.
+                    Also keep the first complete snapshot of each recent day, week, month and year. Periods without
+                    a snapshot do not count. Periods follow timeZone, and weeks start on Monday. Requires schedule.
                   x-kubernetes-validations:
                     - rule: has(self.daily) || has(self.weekly) || has(self.monthly) || has(self.yearly)
                       message: expected at least one of daily, weekly, monthly and yearly
                   properties:
-                    daily: {type: integer, minimum: 1, maximum: 100, description: Of how many days.}
-                    weekly: {type: integer, minimum: 1, maximum: 110, description: Of how many weeks.}
-                    monthly: {type: integer, minimum: 1, maximum: 120, description: Of how many months.}
-                    yearly: {type: integer, minimum: 1, maximum: 50, description: Of how many years.}
+                    daily: {type: integer, minimum: 1, maximum: 100, description: Number of days to cover.}
+                    weekly: {type: integer, minimum: 1, maximum: 110, description: Number of weeks to cover.}
+                    monthly: {type: integer, minimum: 1, maximum: 120, description: Number of months to cover.}
+                    yearly: {type: integer, minimum: 1, maximum: 50, description: Number of years to cover.}
                 freezeTimeoutSeconds:
                   type: integer
                   format: int64
@@ -203,8 +205,9 @@ spec:
                   maximum: 3600
                   default: 60
                   description: >-
-                    The longest time between the hooks before the snapshot and those after it. When it is over, the hooks
-                    after it run, even if not all volumes are taken. A virtual machine is frozen no longer than this.
+                    Maximum time between the pre-snapshot and post-snapshot hooks. When it elapses, the
+                    post-snapshot hooks run even if some volume snapshots have not been taken. It also limits how
+                    long a VM is frozen.
             status:
               type: object
               default: {observedGeneration: 0} # so that a new object does not look healthy
@@ -216,19 +219,19 @@ spec:
                 phase:
                   type: string
                   enum: [InProgress, Succeeded, Failed, Scheduled]
-                  description: How far the snapshot is.
+                  description: Current phase of the snapshot.
                 readyToUse: {type: boolean, description: Whether the snapshot is complete and can be restored.}
-                startTime: {type: string, format: date-time, description: When it began.}
-                creationTime: {type: string, format: date-time, description: When the last volume was taken.}
+                startTime: {type: string, format: date-time, description: When the restore started.}
+                creationTime: {type: string, format: date-time, description: When the last volume snapshot was taken.}
                 lastScheduleTime: {type: string, format: date-time, description: When the last snapshot was due.}
                 lastSuccessfulTime:
                   type: string
                   format: date-time
-                  description: Of a schedule, when its latest snapshot was taken that has all claims and can be restored.
+                  description: When the schedule last took a restorable snapshot that includes all PVCs.
                 overdueTime:
                   type: string
                   format: date-time
-                  description: Of a schedule, from when on the next complete snapshot is overdue.
+                  description: When the schedule's next complete snapshot becomes overdue.
                 lastEviction:
                   type: object
                   description: The last time that a schedule made room on a volume that had reached its snapshot limit.
@@ -240,50 +243,52 @@ spec:
                       description: The snapshot that was selected for deletion. Not set if another deletion was already in progress.
                 lastRequest:
                   type: object
-                  description: Of a schedule, the latest spec.backupRequest that it has taken up.
+                  description: The latest spec.backupRequest that the schedule has handled.
                   required: [name]
                   properties:
-                    name: {type: string, maxLength: 253, description: Its text.}
+                    name: {type: string, maxLength: 253, description: Value of the request.}
                     snapshotName:
                       type: string
                       maxLength: 253
-                      description: The snapshot for it. Not set if the schedule was created suspended, and with this request.
-                startingSnapshot: {type: string, maxLength: 253, description: "Of a schedule, the snapshot that it is creating."}
+                      description: >-
+                        Name of the snapshot taken for the request. Not set if the schedule was created in a
+                        suspended state with this request already in its spec.
+                startingSnapshot: {type: string, maxLength: 253, description: The snapshot that the schedule is currently creating.}
                 adoptedUntil:
                   type: string
                   format: date-time
                   description: >-
-                    Of a schedule. Snapshots without status.schedule count as its own if they were created until then, and
-                    have its source, its label and a name with a time.
+                    The schedule adopts snapshots without status.schedule that were created up to this time, if they
+                    have its source, its label and a timestamp in their name.
                 schedule:
                   type: object
                   description: The schedule that has taken this snapshot.
                   required: [uid, number]
                   properties:
-                    uid: {type: string, maxLength: 64, description: Its UID.}
-                    number: {type: integer, format: int64, minimum: 1, description: Later snapshots have higher numbers.}
-                    request: {type: string, maxLength: 253, description: The backupRequest for which it was taken.}
+                    uid: {type: string, maxLength: 64, description: UID of the schedule.}
+                    number: {type: integer, format: int64, minimum: 1, description: Sequence number. Later snapshots have higher numbers.}
+                    request: {type: string, maxLength: 253, description: The backupRequest for which the snapshot was taken.}
                 pendingThaws:
                   type: array
                   maxItems: 2000
-                  description: Pods or virtual machines that may still be frozen, and whose hook after the snapshot is repeated.
+                  description: Pods or VMs that may still be frozen. Decant keeps retrying their post-snapshot hooks.
                   items:
                     type: object
                     required: [name, message]
                     properties:
-                      name: {type: string, maxLength: 253, description: The pod or the virtual machine.}
+                      name: {type: string, maxLength: 253, description: Name of the pod or VM.}
                       preHookDeadline:
                         type: string
                         format: date-time
-                        description: Set while the hook before the snapshot may still be running. The end of its time-out.
-                      message: {type: string, maxLength: 1024, description: Why it is listed.}
-                frozenSince: {type: string, format: date-time, description: Since when hooks or the guest agent hold the workload.}
-                frozenSeconds: {type: number, description: For how long hooks or the guest agent held the workload.}
+                        description: When the pre-snapshot hook times out. Set while that hook may still be running.
+                      message: {type: string, maxLength: 1024, description: Why the pod or VM may still be frozen.}
+                frozenSince: {type: string, format: date-time, description: When hooks or the guest agent froze the workload.}
+                frozenSeconds: {type: number, description: How long hooks or the guest agent kept the workload frozen.}
                 sourceUID: {type: string, maxLength: 64, description: UID of the workload.}
                 sourceIndications:
                   type: array
                   maxItems: 16
-                  description: What to know about the data before you restore it.
+                  description: Describes how consistent and complete the snapshot is. Check it before you restore.
                   items:
                     type: object
                     required: [indication, message]
@@ -292,32 +297,34 @@ spec:
                         type: string
                         maxLength: 64
                         description: >-
-                          Online: pods were using the volumes, and had no hook. Hooks: commands ran in the pods.
-                          HooksNotAllowed, PreHookFailed, PostHookFailed, QuiesceTimeout: something was wrong with them.
-                          GuestAgent, NoGuestAgent, Paused, Stopped: how a virtual machine was. PartialSnapshot: volumes
-                          are missing, see excludedVolumes. ReferencesNotIncluded: of Secrets, ConfigMaps and
-                          ServiceAccounts there are only the names, see references. InstanceTypeNotIncluded: see revisions.
-                      message: {type: string, maxLength: 32768, description: What it means here.}
+                          Online: pods without hooks were using the volumes. Hooks: hooks ran in the pods.
+                          HooksNotAllowed, PreHookFailed, PostHookFailed, QuiesceTimeout: the hooks did not run as
+                          configured. GuestAgent, NoGuestAgent, Paused, Stopped: the state of the VM.
+                          PartialSnapshot: volumes are missing; see excludedVolumes. ReferencesNotIncluded: Secrets,
+                          ConfigMaps and ServiceAccounts are recorded only by name; see references.
+                          InstanceTypeNotIncluded: the VM's instance type or preference is recorded only by name;
+                          see revisions.
+                      message: {type: string, maxLength: 32768, description: Human-readable explanation of the indication.}
                 volumeGroupSnapshot:
                   type: object
                   description: >-
-                    Whether all volumes are taken in the same moment, by one VolumeGroupSnapshot, and why not.
+                    Reports whether a VolumeGroupSnapshot captured all volumes at the same moment, and if not, why.
                   required: [used]
                   properties:
                     used:
                       type: boolean
                       description: >-
-                        True: there is one. False: there is a VolumeSnapshot of each volume, and they are taken one after
+                        True if a VolumeGroupSnapshot is used. Otherwise, the VolumeSnapshots are taken one after
                         the other.
-                    name: {type: string, maxLength: 253, description: The VolumeGroupSnapshot.}
-                    volumeGroupSnapshotClassName: {type: string, maxLength: 253, description: Its class.}
+                    name: {type: string, maxLength: 253, description: Name of the VolumeGroupSnapshot.}
+                    volumeGroupSnapshotClassName: {type: string, maxLength: 253, description: Name of the VolumeGroupSnapshotClass.}
                     reason:
                       type: string
                       maxLength: 64
                       description: >-
-                        Why there is none: OneVolume, NoVolumeGroupSnapshots, SeveralDrivers, NoGroupSnapshotClass,
-                        SeveralGroupSnapshotClasses, GroupSnapshotFailed.
-                    message: {type: string, maxLength: 32768, description: Why not and what to do about it.}
+                        Why no VolumeGroupSnapshot is used: OneVolume, NoVolumeGroupSnapshots, SeveralDrivers,
+                        NoGroupSnapshotClass, SeveralGroupSnapshotClasses, GroupSnapshotFailed.
+                    message: {type: string, maxLength: 32768, description: "Explains the reason, and what to do about it."}
                 volumes:
                   type: array
                   maxItems: 256
@@ -326,20 +333,20 @@ spec:
                     type: object
                     required: [claimName, volumeSnapshotName]
                     properties:
-                      claimName: {type: string, maxLength: 253, description: The claim.}
-                      volumeSnapshotName: {type: string, maxLength: 253, description: The VolumeSnapshot of it.}
+                      claimName: {type: string, maxLength: 253, description: Name of the PVC.}
+                      volumeSnapshotName: {type: string, maxLength: 253, description: Name of the PVC's VolumeSnapshot.}
                       volumeSnapshotClassName:
                         type: string
                         maxLength: 253
-                        description: Class of the VolumeSnapshot. One of a VolumeGroupSnapshot has none.
-                      creationTime: {type: string, format: date-time, description: When the volume was taken.}
-                      readyToUse: {type: boolean, description: Whether the VolumeSnapshot can be read.}
-                      restoreSize: {type: string, maxLength: 64, description: The least size of a restored volume.}
+                        description: Name of the VolumeSnapshotClass. Not set for members of a VolumeGroupSnapshot.
+                      creationTime: {type: string, format: date-time, description: When the VolumeSnapshot was taken.}
+                      readyToUse: {type: boolean, description: Whether the VolumeSnapshot is ready to use.}
+                      restoreSize: {type: string, maxLength: 64, description: Minimum size of a restored volume.}
                       error: {type: string, maxLength: 32768, description: Latest error of the VolumeSnapshot.}
                       claim:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
-                        description: Labels, annotations and spec of the claim.
+                        description: Labels, annotations and spec of the PVC.
                 excludedVolumes:
                   type: array
                   maxItems: 1024
@@ -348,14 +355,14 @@ spec:
                     type: object
                     required: [name, reason, message]
                     properties:
-                      name: {type: string, maxLength: 253, description: Name of the claim or of the volume in the pods.}
-                      reason: {type: string, maxLength: 64, description: Why not.}
-                      message: {type: string, maxLength: 32768, description: Why not and what to do about it.}
+                      name: {type: string, maxLength: 253, description: Name of the PVC or of the volume in the pods.}
+                      reason: {type: string, maxLength: 64, description: Why the volume was excluded.}
+                      message: {type: string, maxLength: 32768, description: "Explains the reason, and what to do about it."}
                 preHooks:
                   type: array
                   maxItems: 2000
                   description: >-
-                    What runs before the volumes are taken: commands in pods, or the guest agent of a virtual machine.
+                    Actions to run before the snapshot: commands in pods, or a freeze by the guest agent of a VM.
                   items:
                     type: object
                     properties:
@@ -372,7 +379,7 @@ spec:
                   type: array
                   maxItems: 2000
                   description: >-
-                    What runs after the volumes are taken: commands in pods, or the guest agent of a virtual machine.
+                    Actions to run after the snapshot: commands in pods, or a thaw by the guest agent of a VM.
                   items:
                     type: object
                     properties:
@@ -399,7 +406,7 @@ spec:
                 revisions:
                   type: array
                   maxItems: 2
-                  description: Of a virtual machine, the ControllerRevisions with its instance type and its preference.
+                  description: The ControllerRevisions that contain the instance type and preference of a VM.
                   items:
                     type: object
                     required: [of, name, data]
@@ -411,16 +418,16 @@ spec:
                 workload:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
-                  description: The workload as it was.
+                  description: Manifest of the workload at the time of the snapshot.
                 conditions:
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   description: >-
-                    Ready: whether the snapshot can be restored, and why not. Scheduled: whether a schedule has a recent,
-                    complete snapshot, and why not.
-                    Reconciling or Stalled is present while the object is in progress or has failed.
+                    The Ready condition reports whether the snapshot can be restored. Scheduled reports whether a
+                    schedule has a recent, complete snapshot. Reconciling is present while work is in progress, and
+                    Stalled after a failure.
                   items:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]

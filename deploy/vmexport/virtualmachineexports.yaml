@@ -29,7 +29,7 @@ spec:
       schema: &schema
         openAPIV3Schema:
           type: object
-          description: Lets everybody who has its token download the disk or the files in a claim.
+          description: A VirtualMachineExport makes the disk or files of a PVC available for download with a token.
           required: [spec]
           properties:
             spec:
@@ -42,14 +42,14 @@ spec:
                 source:
                   type: object
                   required: [kind, name]
-                  description: The claim, in the same namespace.
+                  description: The PVC to export. It must be in the same namespace.
                   x-kubernetes-validations:
                     - rule: self.kind == 'PersistentVolumeClaim' && (!has(self.apiGroup) || self.apiGroup == '')
-                      message: this cluster has no KubeVirt, so only claims can be exported; with virtctl, use --pvc
+                      message: this cluster has no KubeVirt, so only PVCs can be exported; with virtctl, use --pvc
                   properties:
-                    apiGroup: {type: string, maxLength: 253, description: Empty.}
-                    kind: {type: string, maxLength: 63, description: PersistentVolumeClaim.}
-                    name: {type: string, minLength: 1, maxLength: 253, description: Name of the claim.}
+                    apiGroup: {type: string, maxLength: 253, description: Must be empty.}
+                    kind: {type: string, maxLength: 63, description: Must be PersistentVolumeClaim.}
+                    name: {type: string, minLength: 1, maxLength: 253, description: Name of the PVC.}
                 tokenSecretRef:
                   type: string
                   minLength: 1
@@ -65,7 +65,9 @@ spec:
             status:
               type: object
               default: {observedGeneration: 0} # so that a new object does not look healthy
-              description: phase, conditions, links, tokenSecretRef and ttlExpirationTime, as a VolumeExport has them.
+              description: >-
+                Contains phase, conditions, links, tokenSecretRef and ttlExpirationTime, with the same meaning as in
+                a VolumeExport.
               x-kubernetes-preserve-unknown-fields: true
               properties:
                 observedGeneration:
