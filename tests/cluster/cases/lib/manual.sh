@@ -28,3 +28,11 @@ follow()
     env -C "${FOLLOW_IN:-$REPO}" KUBECONFIG="$config" DEMO="$CLUSTER_DIR" PATH="$REPO/build/bin:$PATH" \
         timeout 900 bash -euxo pipefail -c "$commands"
 }
+
+# validate_manifests FILE...: the API server accepts every manifest in these Markdown files, and there is at least one.
+validate_manifests()
+{
+    local manifests
+    manifests=$("$REPO/tests/cluster/cases/lib/manual_manifests.py" "$@") || return
+    kubectl create --dry-run=server --validate=strict -n "$NS" -f - <<<"$manifests" >/dev/null
+}
