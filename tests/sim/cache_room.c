@@ -76,7 +76,8 @@ void yield_to_quota(void)
     const json_t *small = create_bystander("small", "");
     sim_within(30 * SIM_SECOND, is_bound(small));
     assert_true(!sim_is_calm() || count_spares("v1") == 1);
-    sim_await(strstr(sim_dump(sim_latest(import)), "needs its room") || !sim_is_calm());
+    sim_await(strstr(sim_dump(sim_latest(import)), "needs the quota or storage capacity") ||
+              !sim_is_calm());
 
     /* A new spare has no room for its hidden claim, and does not keep what it has. */
     sim_run_for(5 * SIM_MINUTE);

@@ -145,7 +145,7 @@ static void retries_a_missing_image(void)
                                            "Unable to connect to http data source: expected "
                                            "status code 200, got 404. Status: 404 Not Found"));
         assert_true(has_phase(both[i], "ImportInProgress"));
-        assert_false(has_condition(both[i], "Running", "False/Error", "of Import"));
+        assert_false(has_condition(both[i], "Running", "False/Error", "in Import"));
         await_event(both[i], "Error");
     }
     /* After 10, 30, 70, 150, 310 and 610 seconds. */
@@ -202,7 +202,7 @@ static void fails_on_an_unfilled_volume(void)
     sim_await(has_phase(dv, "Failed"));
     await_event(dv, "ClaimBoundElsewhere");
     sim_await(has_condition(datasource, "Ready", "False/Failed", ""));
-    sim_await(has_condition(copy, "Running", "False/Error", "was not filled"));
+    sim_await(has_condition(copy, "Running", "False/Error", "was not populated"));
     await_event(copy, "CloneSourceNotBound");
     sim_delete(copy);
 
@@ -326,7 +326,7 @@ static void waits_for_its_class(void)
     const json_t *dv = create_datavolume(
         "disk", BLANK, "storageClassName: new, resources: {requests: {storage: 1Gi}}");
 
-    sim_within(PROMPTLY, has_condition(dv, "Bound", "False/ErrClaimNotValid", "storage class"));
+    sim_within(PROMPTLY, has_condition(dv, "Bound", "False/ErrClaimNotValid", "StorageClass"));
     await_event(dv, "ErrClaimNotValid");
     sim_create(
         "{kind: StorageProfile, metadata: {name: new}, spec: {claimPropertySets: [{" BLOCK

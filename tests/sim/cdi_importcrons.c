@@ -427,7 +427,7 @@ static void image_was_never_filled(void)
     sim_await(has_phase(claim, "Bound"));
     ask_for_zeros(cron);
     sim_within(PROMPTLY,
-               has_condition(cron, "Progressing", "False/ImportFailed", "was not filled"));
+               has_condition(cron, "Progressing", "False/ImportFailed", "was not populated"));
     assert_true(holds_content(get_image(), "v1"));
 }
 
@@ -513,7 +513,7 @@ static void nobody_answers_the_poll(void)
     sim_run_for(59 * SIM_MINUTE);
     assert_true(is_up_to_date(cron));
     sim_within(12 * SIM_MINUTE,
-               has_condition(cron, "UpToDate", "False/PollFailed", "there is no answer"));
+               has_condition(cron, "UpToDate", "False/PollFailed", "is overdue by an hour"));
     sim_stop_controller();
     sim_start_controller(NULL);
     sim_await(is_up_to_date(cron));
@@ -595,7 +595,8 @@ static void specs_that_cannot_work(void)
 
     sim_within(PROMPTLY, has_condition(stream, "UpToDate", "False/UnsupportedSource", ""));
     sim_await(get_image());
-    assert_true(has_condition(never, "UpToDate", "False/InvalidSchedule", "never comes"));
+    assert_true(has_condition(never, "UpToDate", "False/InvalidSchedule",
+                              "a date that does not exist"));
     assert_true(is_outdated_in_metrics(never));
     sim_delete(never);
     sim_settle();

@@ -162,7 +162,8 @@ void stores_the_application(void)
         "ServiceAccount/runner ConfigMap/settings ConfigMap/extras ");
     assert_left_out(
         export, "['Secret password: the backup is not encrypted', "
-                "'Secret login: it is the login of the bucket, which a recovery needs first', "
+                "'Secret login: it contains the credentials for the bucket, which a recovery "
+                "needs first', "
                 "'Secret key: the backup is not encrypted', "
                 "'Secret token: the backup is not encrypted', "
                 "'Secret registry: the backup is not encrypted', "
@@ -253,8 +254,7 @@ void goes_on_without_some_objects(void)
     assert_string_equal(list_stored(name), "ConfigMap/settings ConfigMap/extras ");
     const char *status = sim_dump(dc_json_at(sim_latest(export), "status"));
     assert_non_null(strstr(status, "Services: Decant may not list them"));
-    assert_non_null(
-        strstr(status, "ConfigMap huge: with it, the manifests would have more than"));
+    assert_non_null(strstr(status, "ConfigMap huge: with it, the manifests would exceed"));
     sim_await(strstr(sim_dump(dc_json_at(sim_latest(export), "status")),
                      "Decant may not create and delete Imports"));
 }

@@ -213,7 +213,7 @@ void waits_for_a_person_at_a_bad_backup(void)
     sim_bucket_erase(in_folder(damaged, ""));
     sim_await(waits_with(claim, sim_text("%s cannot be used: it is partial", partial)));
     sim_patch(import, "{spec: {backup: {asOf: '2001-01-01T00:00:00Z'}}}");
-    sim_await(waits_with(claim, "later than was asked for"));
+    sim_await(waits_with(claim, "later than the requested time"));
     sim_patch(import, "{spec: {backup: {asOf: '%s'}}}", after_good);
     await_backup(claim, good);
 }

@@ -183,8 +183,7 @@ void two_schedules_compete(void)
     sim_await(export_is(owner, "Scheduled", "SourceNotFound"));
     assert_string_equal(dc_json_str(get_ready(owner), "status"), "False");
     sim_delete_with(owner, DC_KUBE_FOREGROUND);
-    sim_await(export_is(rival, "Scheduled", "FolderTaken") &&
-              export_says(rival, "is left out"));
+    sim_await(export_is(rival, "Scheduled", "FolderTaken") && export_says(rival, "is skipped"));
     for (int i = 0; i < 2; i++) {
         const char *name = take_scheduled(test, (struct snapshot){0});
 

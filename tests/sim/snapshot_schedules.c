@@ -210,7 +210,7 @@ void schedule_spares_last_copies(void)
     (void)await_member(schedule, 2);
     (void)await_member(schedule, 3);
     expect_members(schedule, "1 3");
-    assert_true(has_message(schedule, "is the last copy of claim old"));
+    assert_true(has_message(schedule, "is the last copy of PVC old"));
 
     /* It gets one that cannot be taken: snapshots without it push out no complete one. */
     (void)sim_create(
@@ -224,8 +224,7 @@ void schedule_spares_last_copies(void)
     (void)await_member(schedule, 4);
     (void)await_member(schedule, 5);
     expect_members(schedule, "1 3 5");
-    assert_true(has_reason(schedule, "Incomplete") &&
-                has_message(schedule, "lacks claim local"));
+    assert_true(has_reason(schedule, "Incomplete") && has_message(schedule, "lacks PVC local"));
     sim_delete(schedule);
 }
 
@@ -401,7 +400,7 @@ void schedule_that_never_comes(void)
     const json_t *schedule = create_schedule("schedule: '0 0 30 2 *'");
 
     sim_within(2 * SIM_SECOND, has_reason(schedule, "InvalidSchedule"));
-    assert_true(has_message(schedule, "names a day that never comes"));
+    assert_true(has_message(schedule, specifies a date that does not exist"));
     (void)sim_patch(schedule, "{spec: {schedule: '@hourly'}}");
     (void)await_member(schedule, 1);
     sim_delete(schedule);

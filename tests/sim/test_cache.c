@@ -451,7 +451,7 @@ static void share_past_a_revoked_login(void)
     await_filled(create_claim("one", friend, ""), "v1");
     sim_await(count_spares("v1") == 1 && has_state(friend, "Ready"));
     sim_await(dc_json_text_is(sim_latest(friend), "status.cache.message",
-                              "claims are made from the cache"));
+                              "PVCs are cloned from the cache"));
     assert_fills(URL, 1);
 }
 

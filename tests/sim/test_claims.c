@@ -242,7 +242,7 @@ static void check_error(const json_t *object, const char *remedy, int http_statu
     assert_string_equal(dc_json_text_or_empty(error, "remedy"), remedy);
     assert_int_equal(dc_json_int(error, "httpStatus"), http_status);
     assert_int_equal(dc_json_bool(error, "checksumDiffers"), checksum_differs);
-    assert_null(strstr(dc_json_text_or_empty(error, "message"), "; correct"));
+    assert_null(strstr(dc_json_text_or_empty(error, "message"), ". Fix"));
 }
 
 static void report_missing_source(void)

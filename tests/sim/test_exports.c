@@ -468,7 +468,8 @@ static void refuses_an_unfilled_copy(void)
     sim_await(dc_json_text_is(sim_get(DC_KUBE_PV, NULL, "other"), "status.phase", "Bound"));
     sim_run_for(SIM_MINUTE); /* the binder writes the claim after the volume */
     sim_pause(&copier, false);
-    sim_await(export_is(export, "Pending", "Unsupported") && export_says(export, "not filled"));
+    sim_await(export_is(export, "Pending", "Unsupported") &&
+              export_says(export, "not populated"));
 
     const json_t *ref = dc_json_at(sim_get(DC_KUBE_PV, NULL, "other"), "spec.claimRef");
     sim_delete(sim_get(DC_KUBE_PVC, "shop", dc_json_str(ref, "name")));
@@ -490,7 +491,7 @@ static void compete_for_a_folder(bool at_once)
     const json_t *winner = first_wins ? first : second, *loser = first_wins ? second : first;
     sim_await(export_is(winner, "Succeeded", "Pushed") &&
               export_is(loser, "Pending", "FolderTaken") &&
-              export_says(loser, "has a complete backup"));
+              export_says(loser, "already contains a complete backup"));
 }
 
 static void two_pushes_compete(void)
@@ -516,7 +517,7 @@ static void released_agents_finish(void)
     sim_await(dc_json_bool(sim_latest(first), "status.push.storingManifests"));
     const json_t *second = back_up("test", "monday", "db");
     sim_await(export_is(second, "Pending", "FolderTaken") &&
-              export_says(second, "of another writer"));
+              export_says(second, "from another writer"));
     sim_bucket_is.unreachable = NULL;
     sim_await(sim_bucket_read(BUCKET "/db/manifests.yaml"));
     sim_stop_controller();
@@ -533,7 +534,7 @@ static void released_agents_serve(void)
     const json_t *export = create_export("shop", "out", CLAIM, "disk", "");
 
     sim_await(serves(export, "monday"));
-    assert_true(export_says(export, "the node agent is of an older version"));
+    assert_true(export_says(export, "the node agent is an older version"));
     sim_bucket_is.released = false;
     sim_await(serves(export, "monday") && !export_says(export, "older version"));
 }

@@ -366,9 +366,9 @@ static void logs_in_only_where_named(void)
     static const char *const others[][3] = {
         {"s3", "https://s3.example.org.example.net/images/a", "--s3-token-service=https://s3."},
         {"s3", "http://s3.example.org/images/a", "--s3-token-service=http://s3."},
-        {"s3", "s3://images/a", "named for Amazon S3"},
+        {"s3", "s3://images/a", "configured for Amazon S3"},
         {"gcs", "https://gcs.example.org/images/a",
-         "goes only to https://storage.googleapis.com"},
+         "credentials are sent only to https://storage.googleapis.com"},
     };
 
     prepare();
@@ -495,10 +495,12 @@ static void lends_no_login_to_another_folder(void)
     const json_t *account =
         import_folders("account", "s3: {url: '" STORE "/data/c/', serviceAccountName: other}");
 
-    sim_await(says(sim_latest(store),
-                   "spec.folders[2]: ServiceAccount reader cannot log in: no token service"));
-    sim_await(says(sim_latest(account),
-                   "spec.folders[2]: ServiceAccount other cannot log in: it does not exist"));
+    sim_await(
+        says(sim_latest(store),
+             "spec.folders[2]: ServiceAccount reader cannot authenticate: no token service"));
+    sim_await(
+        says(sim_latest(account),
+             "spec.folders[2]: ServiceAccount other cannot authenticate: it does not exist"));
     assert_int_equal(sim_probes_on("node-1") + sim_probes_on("node-2"), 0);
 }
 

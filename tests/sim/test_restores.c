@@ -294,7 +294,7 @@ static void keep_what_is_not_restored(void)
                                   "{spec: {persistentVolumeReclaimPolicy: Retain}}");
     const json_t *restore = create_restore("back", STOP);
     await_end(restore, "Succeeded", "Complete",
-              "not in the snapshot, and stay as they are: data-db-1");
+              "not in the snapshot and are left unchanged: data-db-1");
     sim_await(runs(0) && runs(1));
     assert_true(holds(claim_of("db", 1), "later-1"));
     assert_true(has_policy(claim_of("db", 0), "Retain"));
@@ -310,7 +310,7 @@ static void restore_under_another_name(void)
     prepare(1, 1, "Retain");
     sim_delete(sim_get(DC_KUBE_SECRET, NS, "login"));
     await_end(create_restore("copy", "target: {kind: StatefulSet, name: copy}"), "Succeeded",
-              "Complete", ": Secret login; create that");
+              "Complete", ": Secret login; create them");
     assert_true(holds(claim_of("db", 0), "later-0") && runs(0));
     assert_int_equal(dc_json_int(sim_get(DC_KUBE_STATEFULSET, NS, "copy"), "spec.replicas"), 0);
     await_volumes(2);
@@ -534,7 +534,7 @@ static void go_on_without_an_undo(void)
     prepare(1, 1, "Retain");
 
     const json_t *restore = hang_in_the_snapshot("must", STOP ", undo: {policy: Required}");
-    await_end(restore, "Failed", "UndoFailed", "as before");
+    await_end(restore, "Failed", "UndoFailed", "unchanged");
     sim_pause(&sim_snapshotter, false);
     sim_await(runs(0) && sim_count(DC_KUBE_SNAPSHOT, NS) == 1);
     assert_true(holds(claim_of("db", 0), "later-0"));

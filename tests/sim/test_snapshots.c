@@ -190,7 +190,7 @@ static void refuses_at_once(void)
     sim_within(2 * SIM_SECOND, is_in_phase(nobody, "Failed") && is_in_phase(bare, "Failed"));
     assert_true(has_reason(nobody, "SourceNotFound") &&
                 has_message(nobody, "StatefulSet db does not exist"));
-    assert_true(has_reason(bare, "NoVolumes") && has_message(bare, "has no claims"));
+    assert_true(has_reason(bare, "NoVolumes") && has_message(bare, "has no PVCs"));
     sim_within(2 * SIM_SECOND, !sim_is_calm() || sim_events(nobody, "SourceNotFound") == 1);
     assert_int_equal(sim_requests(DC_KUBE_CREATE, DC_KUBE_SNAPSHOT), 0);
 }
@@ -215,7 +215,7 @@ static void fails_at_its_deadline(void)
     const json_t *late = take_snapshot("late", OF_ALL, "");
     sim_within(302 * SIM_SECOND, is_in_phase(late, "Failed"));
     assert_true(has_reason(late, "DeadlineExceeded") &&
-                has_message(late, "0 of 2 volumes were taken within 300 s"));
+                has_message(late, "0 of 2 volume snapshots were taken within 300 s"));
     sim_pause(&sim_snapshotter, false);
     sim_await(sim_count(DC_KUBE_SNAPSHOT, NS) == 0);
     assert_true(sim_copies("of-a") == 1 && sim_copies("of-b") == 1);
@@ -384,7 +384,7 @@ static void a_hook_ends_late(void)
     const json_t *s = take_snapshot("s", OF_ALL, "");
     sim_await(is_in_phase(s, "Failed"));
     assert_true(!sim_is_calm() ||
-                (has_message(s, "pod b: it did not end within its time-out") &&
+                (has_message(s, "pod b: it did not finish within its timeout") &&
                  dc_json_find(dc_json_at(sim_latest(s), "status.pendingThaws"), "name", "b")));
     assert_int_equal(sim_requests(DC_KUBE_CREATE, DC_KUBE_SNAPSHOT), 0);
     sim_delete(s);

@@ -123,7 +123,7 @@ static void test_check_folders(void **state)
          "b'}},{'name':'a','s3':{'url':'s3://c'}}]}",
          DC_BAD_INPUT, "spec.folders[1]: each folder needs a unique name"},
         {"{'contentType':'files','folders':[{'name':'a','s3':{'url':'https://me:pw@h/b/'}}]}",
-         DC_BAD_INPUT, "holds a user name"},
+         DC_BAD_INPUT, "contains a user name"},
     };
 
     (void)state;

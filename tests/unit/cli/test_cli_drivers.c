@@ -73,7 +73,7 @@ static const struct {
     {DC_KUBE_DONE, NULL, NULL, NULL, CLI_OK, 0, "node plugins of 2 drivers run"},
     {DC_KUBE_NOT_FOUND, NULL, NULL, NULL, CLI_NOTE, 0,
      "agents may not call driver b.example and there are no worker pods"},
-    {DC_KUBE_DENIED, NULL, NULL, NULL, CLI_SKIPPED, 0, "whether worker pods fill its claims"},
+    {DC_KUBE_DENIED, NULL, NULL, NULL, CLI_SKIPPED, 0, "whether worker pods populate its PVCs"},
     {DC_KUBE_DONE, NULL, "[" PLUGIN_POD("False") "]", NULL, CLI_WRONG, 1,
      "driver a.example: its node plugin on node node-1, pod storage/a-1, is not ready"},
     {DC_KUBE_DONE, NULL, "[]", NULL, CLI_WRONG, 1,
@@ -81,9 +81,9 @@ static const struct {
     {DC_KUBE_DONE, "[{\"spec\":{\"drivers\":[{\"name\":\"a.example\"}]}}]", NULL, NULL,
      CLI_WRONG, 1, "driver b.example: its node plugin is registered on no node"},
     {DC_KUBE_DONE, NULL, NULL, REFUSED("Unavailable", "b.example"), CLI_WRONG, 1,
-     "driver b.example: claim n/c on node node-1: any words"},
+     "driver b.example: PVC n/c on node node-1: any words"},
     {DC_KUBE_DONE, NULL, NULL, NOT_DETACHED("b.example"), CLI_WRONG, 1,
-     "driver b.example: claim n/c on node node-1: words on b.example"},
+     "driver b.example: PVC n/c on node node-1: words on b.example"},
     {DC_KUBE_DONE, NULL, NULL, NOT_DETACHED("nobody"), CLI_OK, 0,
      "node plugins of 2 drivers run"},
     {DC_KUBE_DONE, NULL, NULL, REFUSED("AccessDenied", "b.example"), CLI_OK, 0,
@@ -141,8 +141,8 @@ static void known_drivers_are_direct(void **state)
     static const struct {
         const char *args, *says;
     } options[] = {
-        {"[]", "class fast: driver ebs.csi.aws.com; its direct mode rests on reading its "
-               "source alone"},
+        {"[]", "class fast: driver ebs.csi.aws.com; direct mode is enabled based on its "
+               "source code, and is untested"},
         {"[\"--listed-drivers-only\"]", "class fast: driver ebs.csi.aws.com, by worker pods"},
     };
 
@@ -228,9 +228,9 @@ static void devices_need_the_runtimes_option(void **state)
         const char *claims, *daemonsets, *worker, *nodes;
         const char *says, *advice; /* advice NULL: all is well */
     } rows[] = {
-        {DISK("Filesystem", "DataVolume"), "[]", "{}", "[]", "no virtual machine", NULL},
-        {DISK("Block", "StatefulSet"), "[" PLUGIN "]", "{\"runAsUser\":0}", "[]",
-         "no virtual machine", NULL},
+        {DISK("Filesystem", "DataVolume"), "[]", "{}", "[]", "no VM", NULL},
+        {DISK("Block", "StatefulSet"), "[" PLUGIN "]", "{\"runAsUser\":0}", "[]", "no VM",
+         NULL},
         {DISK("Block", "DataVolume"), "[]", "{}", "[" RUNTIME("containerd://1.7.27") "]",
          "virtual machines get",
          "set " RESTART "; for containerd 1 in [plugins.\"io.containerd.grpc.v1.cri\"]"},

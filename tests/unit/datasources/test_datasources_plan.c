@@ -31,7 +31,7 @@ static const struct {
     const char *message; /* a part of it       */
 } rows[] = {
     {{.named = {0}}, "NoSource", "", "expected pvc, snapshot or dataSource"},
-    {{.named = CLAIM}, "NotFound", "disk", "claim n/disk does not exist"},
+    {{.named = CLAIM}, "NotFound", "disk", "PVC n/disk does not exist"},
     {{.named = CLAIM, .origin = {true, true, "", false}}, "Ready", "disk", ""},
     {{.named = CLAIM, .origin = {true, false, "", false}}, "Pending", "disk", "no volume yet"},
     /* A claim that is being filled: the phase of its DataVolume, which may be there before it. */

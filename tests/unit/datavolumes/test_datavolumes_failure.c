@@ -10,9 +10,7 @@
 #include "base/num.h"
 #include "datavolumes/failure.h"
 
-#define RETRIED                                                                       \
-    "; correct the source, or create the DataVolume again with another one. Retried " \
-    "automatically"
+#define RETRIED "; fix the source. Decant retries automatically"
 
 /* An Import can be corrected, a DataVolume cannot; and it creates a deleted claim again. */
 static void advice_is_for_a_datavolume(void **state)

@@ -209,7 +209,7 @@ static void fields_of_an_error(void **state)
                 ERROR("SourceNotFound", "\"remedy\":\"CorrectSource\",\"httpStatus\":410")),
          "Error",
          "Unable to connect to http data source: expected status code 200, got 410. Status: "
-         "410 Gone: why; correct the source",
+         "410 Gone: why; fix the source",
          DC_DV_PAUSE},
         {FAILED(
              "SourceCorrupt", "why; advice",
@@ -220,7 +220,7 @@ static void fields_of_an_error(void **state)
          DC_DV_REST},
         {FAILED("SourceCorrupt", OLD_CHECKSUM,
                 ERROR("SourceCorrupt", "\"remedy\":\"CorrectContent\"")),
-         "Error", "Unable to process data: why; correct the source", DC_DV_PAUSE},
+         "Error", "Unable to process data: why; fix the source", DC_DV_PAUSE},
         {FAILED("SourceNotFound", "h/a answers 404 (not found); check the url", ""), "Error",
          "Unable to connect to http data source: expected status code 200, got 404. Status: "
          "404 Not Found: h/a answers 404",

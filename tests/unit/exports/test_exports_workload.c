@@ -178,7 +178,7 @@ static void copies(void **state)
     observe(w);
     for (unsigned i = 0; i < DC_LEN(rows); i++) {
         assert_true(w->x.volumes[i].observed.bound);
-        assert_int_equal(strstr(w->x.volumes[i].unsupported, "not filled") != NULL, i > 0);
+        assert_int_equal(strstr(w->x.volumes[i].unsupported, "not populated") != NULL, i > 0);
     }
 }
 

@@ -21,10 +21,10 @@ static void put(void **state)
 
     stack_await(s, "");
     (void)snprintf(arguments, sizeof arguments, "-T %s", stack_path("image"));
-    stack_expect(s, arguments, UPLOAD_PATH, 200, "is filled");
+    stack_expect(s, arguments, UPLOAD_PATH, 200, "is populated");
     assert_true(stack_filled(s, ""));
     assert_true(stack_holds_image());
-    stack_expect(s, arguments, UPLOAD_PATH, 409, "filled already");
+    stack_expect(s, arguments, UPLOAD_PATH, 409, "already populated");
     stack_expect(s, "", UPLOAD_PATH, 200, "\"filled\":true");
 }
 
@@ -49,7 +49,7 @@ static void parts(void **state)
     (void)snprintf(arguments, sizeof arguments, "-T %s -C 4096", stack_path("image"));
     stack_expect(s, arguments, UPLOAD_PATH, 409, "byte 1048576 is wanted");
     (void)snprintf(arguments, sizeof arguments, "-T %s -C 1048576", stack_path("image"));
-    stack_expect(s, arguments, UPLOAD_PATH, 200, "is filled");
+    stack_expect(s, arguments, UPLOAD_PATH, 200, "is populated");
     assert_true(stack_holds_image());
 }
 
@@ -63,7 +63,7 @@ static void tokens(void **state)
     stack_token(s, "ns/other", "fill-1", 600);
     stack_expect(s, "-X DELETE", UPLOAD_PATH, 401, "is for Upload ns/other");
     stack_token(s, UPLOAD, "fill-2", 600);
-    stack_expect(s, "-X DELETE", UPLOAD_PATH, 404, "no claim waits");
+    stack_expect(s, "-X DELETE", UPLOAD_PATH, 404, "no PVC is waiting");
     (void)snprintf(s->token, sizeof s->token, "nonsense");
     stack_expect(s, "-X DELETE", UPLOAD_PATH, 401, "not issued by the controller");
     stack_expect(s, "", "/", 404, "nothing at this path");
@@ -125,7 +125,7 @@ static void tus(void **state)
                    "application/offset+octet-stream' -H 'Upload-Checksum: sha1 "
                    "AAAAAAAAAAAAAAAAAAAAAAAAAAA=' --data-binary @%s",
                    stack_path("image"));
-    stack_expect(s, arguments, UPLOAD_PATH, 460, "thrown away");
+    stack_expect(s, arguments, UPLOAD_PATH, 460, "was discarded");
     (void)snprintf(arguments, sizeof arguments,
                    "-X PATCH -H 'Tus-Resumable: 1.0.0' -H 'Upload-Offset: 0' -H 'Content-Type: "
                    "application/offset+octet-stream' --data-binary @%s",
@@ -151,7 +151,7 @@ static void abandoned(void **state)
     stack_expect(s, "-I " TUS, UPLOAD_PATH, 404, "");
     stack_expect(s, "-X POST " TUS "-H 'Upload-Length: 7000000'", UPLOAD_PATH, 201, "Location");
     (void)snprintf(arguments, sizeof arguments, "-T %s", stack_path("image"));
-    stack_expect(s, arguments, UPLOAD_PATH, 200, "is filled");
+    stack_expect(s, arguments, UPLOAD_PATH, 200, "is populated");
     assert_true(stack_holds_image());
 }
 

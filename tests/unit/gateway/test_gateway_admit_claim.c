@@ -65,9 +65,8 @@ static void claims(void **state)
         {"UPDATE", "{\"name\":\"disk\",\"labels\":{}," NOTES "}",
          "{\"dataSourceRef\":{" OURS "}}", "[" LABEL "]"},
         {"UPDATE", "{\"name\":\"disk\"," NOTES "}", "{\"volumeName\":\"pv1\"}",
-         "claim disk takes no upload, and cannot any more: only a claim that was created for "
-         "one "
-         "does. Delete it, and let virtctl create it"},
+         "PVC disk does not accept uploads, because it was not created for "
+         "one. Delete it, and let virtctl create it"},
         {"UPDATE", "{\"name\":\"disk\"}", "{}", ""},
         /* Of a backup, or copied from a cluster. */
         {"CREATE", "{\"name\":\"disk\"," FILLED("upload.target\":\"") "}", "{}", ""},
@@ -255,9 +254,9 @@ static void profiles(void **state)
         {"{}", "{" ASKS("1Gi") "}", NULL, ""},
         {"{" APPLY "}", "{" ASKS("1Gi") "}", "{'spec':{'webhookPvcRendering':'Disabled'}}", ""},
         {"{" APPLY "}", "{" IN("none") ASKS("1Gi") "}", NULL,
-         "the claim has no storage class that exists"},
+         "the PVC has no existing StorageClass"},
         {"{" APPLY "}", "{" IN("") ASKS("1Gi") "}", NULL,
-         "the claim has no storage class that exists"},
+         "the PVC has no existing StorageClass"},
         {"{" APPLY "}", "{" IN("down") ASKS("1Gi") "}", NULL, "no answer"},
     };
 

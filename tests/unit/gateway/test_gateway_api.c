@@ -224,7 +224,7 @@ static void refused(void **state)
                  "no client certificate");
     stack_expect(&a->cluster, as_proxy(body), TOKENS, 403, "ann may not create");
     stack_expect(&a->cluster, as_proxy("{\"spec\":{\"pvcName\":\"a/b\"}}"), TOKENS, 422,
-                 "expected the name of a claim");
+                 "expected the name of a PVC");
     stack_expect(&a->cluster, as_proxy("none"), TOKENS, 400, "expected a JSON object");
 }
 
@@ -249,9 +249,10 @@ static void useless(void **state)
         long expires_s;
         int status;
     } rows[] = {
-        {"names no Upload", 60, 503},
-        {"filled already", 60, 503},
-        {"ns/claim takes no upload: its annotation cdi.kubevirt.io/storage.contentType is "
+        {"does not reference an Upload", 60, 503},
+        {"already populated", 60, 503},
+        {"ns/PVC does not accept uploads: its annotation cdi.kubevirt.io/storage.contentType "
+         "is "
          "&lt;b&gt;&amp;; expected",
          60, 400},
         {"has expired", -60, 401},

@@ -137,7 +137,7 @@ static void refuses_others(void **state)
         {"old", "the client's certificate: certificate has expired", DC_LEN(headers)},
         {"server", "the client's certificate: ", DC_LEN(headers)},
         {"other", "is for \"somebody\"", DC_LEN(headers)},
-        {"proxy", "names no user", 1},
+        {"proxy", "specifies no user", 1},
     };
     dc_autojson json_t *config = make_config("[\"front-proxy\"]");
     struct dc_err said;

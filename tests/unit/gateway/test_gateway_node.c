@@ -85,7 +85,7 @@ static void one_node(void **state)
     node_token(s, "n", s->node_port);
     stack_await(s, "");
     (void)snprintf(arguments, sizeof arguments, "-T %s", stack_path("image"));
-    stack_expect(s, arguments, UPLOAD_PATH, 200, "is filled");
+    stack_expect(s, arguments, UPLOAD_PATH, 200, "is populated");
     assert_int_equal(t_server_connections(e.decoy), 0);
     assert_int_equal(t_server_requests(e.api), 0);
     assert_true(stack_holds_image());

@@ -116,7 +116,7 @@ static void written(void **state)
     o.written = 7;
     assert_int_equal(dc_source_volume_check(&o, &err), -1);
     assert_int_equal(err.kind, DC_CHANGED);
-    assert_non_null(strstr(err.msg, "somebody wrote volume v"));
+    assert_non_null(strstr(err.msg, "volume v was modified"));
 }
 
 int main(void)

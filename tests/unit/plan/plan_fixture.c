@@ -64,7 +64,7 @@ void at_resolve(struct dc_observed *o)
                    .driver = "",
                    .volume = "",
                    .snapshot_class = "",
-                   .classless = "there is no VolumeSnapshotClass of the source's driver",
+                   .classless = "there is no VolumeSnapshotClass for the source's driver",
                    .node = "",
                    .user = ""},
         .shared_snapshot = {.error = ""},

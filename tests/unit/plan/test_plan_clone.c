@@ -542,16 +542,16 @@ static void names_its_strategy(void **state)
     at_handed(&o);
     dc_plan_next(&o, &a);
     assert_int_equal(a.strategy, DC_STRATEGY_CSI);
-    assert_string_equal(a.why, "the driver of both volumes can");
+    assert_string_equal(a.why, "both volumes use the same CSI driver, which supports cloning");
     at_copy(&o);
     dc_plan_next(&o, &a);
     assert_int_equal(a.strategy, DC_STRATEGY_COPY);
-    assert_string_equal(a.why, "the source has another volumeMode");
+    assert_string_equal(a.why, "the source has a different volumeMode");
     at_clone(&o);
     o.origin.pinned = DC_STRATEGY_COPY;
     dc_plan_next(&o, &a);
     assert_int_equal(a.strategy, DC_STRATEGY_COPY);
-    assert_string_equal(a.why, "spec.strategy asks for it");
+    assert_string_equal(a.why, "spec.strategy requests it");
 }
 
 /* Who may not know gets the same answer whether the source is there or not. */

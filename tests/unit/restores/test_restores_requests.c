@@ -394,7 +394,7 @@ static void complete_needs_a_volume_that_names_the_claim(void **state)
     EXPECT("InProgress", "Replacing", "");
     LOOK(DC_WR_UNTRIED, reserved, bound, defined, "{'claims':{'data-db-1':{}}}");
     EXPECT("Succeeded", "Complete", "");
-    assert_true(says("not in the snapshot, and stay as they are: data-db-1"));
+    assert_true(says("not in the snapshot and are left unchanged: data-db-1"));
 }
 
 #define STATE_LABEL     "'labels':{'persistent-state-for':'db'}"

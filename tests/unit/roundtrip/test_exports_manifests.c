@@ -234,7 +234,7 @@ static void older_agent(void **state)
     dc_autofree char *text = dc_ex_manifests_make(files, &err);
     assert_non_null(text);
     assert_non_null(
-        strstr(text, "# Left out of data: not known: the node agent is of an older version"));
+        strstr(text, "# Left out of data: not known: the node agent is an older version"));
     assert_non_null(strstr(text, "compression: zstd\n"));
 }
 

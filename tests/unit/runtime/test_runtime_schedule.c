@@ -125,7 +125,7 @@ static void what_cannot_be_followed_is_never_due(void **state)
     static const struct {
         const char *schedule, *why; /* "": it is no error */
     } rows[] = {
-        {"0 0 30 2 *", "spec.schedule: \"0 0 30 2 *\" names a day that never comes"},
+        {"0 0 30 2 *", "spec.schedule: \"0 0 30 2 *\" specifies a date that does not exist"},
         {"* * *", "spec.schedule: "},
         {"", ""},
     };

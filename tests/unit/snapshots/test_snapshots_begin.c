@@ -64,11 +64,11 @@ static void refusals_say_what_to_do(void **state)
     static const struct {
         const char *named, *claims, *classes, *reason, *text;
     } rows[] = {
-        {"[]", "[]", "[]", "NoVolumes", "Deployment web has no claims"},
-        {"[\"a\"]", "[]", "[]", "ClaimNotFound", "claim a does not exist"},
+        {"[]", "[]", "[]", "NoVolumes", "Deployment web has no PVCs"},
+        {"[\"a\"]", "[]", "[]", "ClaimNotFound", "PVC a does not exist"},
         {"[\"a\"]", "[" CLAIM("a", "Pending") "]", "[]", "ClaimNotReady", "when it is Bound"},
         {"[\"a\"]", "[" CLAIM("a", "Bound") "]", "[" CLASS("x", "other", "") "]", "NoVolumes",
-         "no VolumeSnapshotClass of the driver d"},
+         "no VolumeSnapshotClass for the driver d"},
         {"[\"b\"]", "[" CLAIM("b", "Bound") "]", "[" CLASS("x", "d", "") "]", "NoVolumes",
          "no CSI driver"},
         {"[\"a\"]", "[" CLAIM("a", "Bound") "]",

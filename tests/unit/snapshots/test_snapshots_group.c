@@ -34,8 +34,8 @@ static void one_of_two_ways(void **state)
     } rows[] = {
         {"[{\"claimName\":\"a\"}]", "[" CLASS("x", "d", "") "]", "OneVolume", "only one"},
         {TWO, NULL, "NoVolumeGroupSnapshots", "groupsnapshot.storage.k8s.io/v1"},
-        {TWO, "[]", "NoGroupSnapshotClass", "of the driver d"},
-        {TWO, "[" CLASS("x", "other", "") "]", "NoGroupSnapshotClass", "of the driver d"},
+        {TWO, "[]", "NoGroupSnapshotClass", "for the driver d"},
+        {TWO, "[" CLASS("x", "other", "") "]", "NoGroupSnapshotClass", "for the driver d"},
         {"[{\"claimName\":\"a\"},{\"claimName\":\"far\"}]", "[" CLASS("x", "d", "") "]",
          "SeveralDrivers", "several drivers"},
         {TWO, "[" CLASS("x", "d", "") "," CLASS("y", "d", "") "]",

@@ -305,7 +305,7 @@ static void a_pre_hook_fails_at_its_timeout_and_is_followed_further(void **state
     run_until(TIMEOUT_S);
     assert_int_equal(sum_up(runs).pre, DC_WS_RAN_LOST);
     assert_int_equal(sum_up(runs).post, DC_WS_RAN);
-    assert_non_null(strstr(sum_up(runs).pre_text, "pod 1: it did not end"));
+    assert_non_null(strstr(sum_up(runs).pre_text, "pod 1: it did not finish"));
     run_until(3000);
     assert_true(w.pods[1].frozen && sum_up(runs).pending);
     run_until(3002);

@@ -189,7 +189,7 @@ static void the_last_copy_is_named(void **state)
     (void)state;
     o.keep.last = 1;
     dc_ws_plan_schedule(&o, &p);
-    assert_non_null(strstr(p.message, "1 is the last copy of claim b"));
+    assert_non_null(strstr(p.message, "1 is the last copy of PVC b"));
 }
 
 static void a_snapshot_that_is_starting(void **state)
