@@ -3,7 +3,7 @@
 apiVersion: cdi.kubevirt.io/v1beta1
 kind: StorageProfile
 metadata:
-  name: rook-ceph-block # the storage class
+  name: rook-ceph-block # the StorageClass
 spec:
   claimPropertySets:
     - accessModes: [ReadWriteMany]
