@@ -457,7 +457,7 @@ static void claim_has_the_name_of_an_image(void)
     /* With a cache that lags, it is the DataVolume that finds the claim. */
     sim_within(PROMPTLY,
                has_condition(cron, "UpToDate", "False/Outdated",
-                             "claim os-000000000000 exists and has no label") ||
+                             "PVC os-000000000000 exists and has no label") ||
                    (!sim_is_calm() && sim_get(DC_KUBE_DATAVOLUME, NS, sim_name(claim))));
     sim_settle();
     sim_require_if_calm(!sim_get(DC_KUBE_DATAVOLUME, NS, sim_name(claim)));

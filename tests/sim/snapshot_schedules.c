@@ -400,7 +400,7 @@ void schedule_that_never_comes(void)
     const json_t *schedule = create_schedule("schedule: '0 0 30 2 *'");
 
     sim_within(2 * SIM_SECOND, has_reason(schedule, "InvalidSchedule"));
-    assert_true(has_message(schedule, specifies a date that does not exist"));
+    assert_true(has_message(schedule, "specifies a date that does not exist"));
     (void)sim_patch(schedule, "{spec: {schedule: '@hourly'}}");
     (void)await_member(schedule, 1);
     sim_delete(schedule);

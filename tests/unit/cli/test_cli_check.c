@@ -564,7 +564,7 @@ static const struct {
     {NO_DEPLOYMENT, CLI_SKIPPED, 0, "drivers",
      "decant-system/decant-controller is not visible"},
     {CLAIM_WAITS, CLI_NOTE, 0, "claims",
-     "n/c (Pending, made 15 min ago): ClassMissing: no class x"},
+     "n/c (Pending, created 15 min ago): ClassMissing: no class x"},
     {CLAIM_YOUNG, CLI_OK, 0, "claims", "none of 1"},
     {CLAIM_FAILED, CLI_NOTE, 0, "claims", "ChecksumMismatch: other bytes"},
     {CLAIM_STUCK, CLI_WRONG, 1, "claims", "has been stuck for"},

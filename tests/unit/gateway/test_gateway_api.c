@@ -251,7 +251,7 @@ static void useless(void **state)
     } rows[] = {
         {"does not reference an Upload", 60, 503},
         {"already populated", 60, 503},
-        {"ns/PVC does not accept uploads: its annotation cdi.kubevirt.io/storage.contentType "
+        {"ns/claim does not accept uploads: its annotation cdi.kubevirt.io/storage.contentType "
          "is "
          "&lt;b&gt;&amp;; expected",
          60, 400},

@@ -372,7 +372,7 @@ static void claim_with_the_name_of_an_image(void **state)
     put_object(&w, DC_KUBE_PVC, "{" META("os-0123456789ab", "") "}");
     observe_cron(&w, &s);
     assert_true(s.observed.name_taken);
-    assert_non_null(strstr(s.observed.refusal, "claim os-0123456789ab exists"));
+    assert_non_null(strstr(s.observed.refusal, "PVC os-0123456789ab exists"));
     view_end(w.view);
 }
 
