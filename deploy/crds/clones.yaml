@@ -65,7 +65,7 @@ spec:
                       x-kubernetes-validations:
                         - rule: "self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')"
                           messageExpression: >-
-                            'name "' + self + '" is not a valid name of a claim or snapshot; expected lower-case letters, digits, dashes and dots'
+                            'name "' + self + '" is not a valid name of a PVC or snapshot; expected lower-case letters, digits, dashes and dots'
                           message: >-
                             not a valid name of a PVC or snapshot; expected lower-case letters, digits, dashes and
                             dots
