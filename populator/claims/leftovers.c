@@ -4,7 +4,6 @@
 
 #include <string.h>
 
-#include "agents/job_calls.h"
 #include "base/num.h"
 #include "claims/proxies.h"
 #include "claims/used_spares.h"

@@ -49,9 +49,9 @@ void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
     request->volume = &message.volume;
     if (!volume->observed.node[0]) { /* it may be another agent */
         volume->memory->released = false;
-    out->step = DC_EX_STEP_START;
         volume->memory->silent_s = 0;
     }
+    out->step = DC_EX_STEP_START;
     (void)snprintf(volume->memory->node, sizeof volume->memory->node, "%s", volume->plan.node);
     if (volume->memory->released)
         dc_ex_released_start(x->view, &volume->agent, request, START_MS, out);
