@@ -48,7 +48,7 @@ bool plan_attach(const struct dc_observed *o, struct dc_action *a)
 
     if (t->exists && (t->deleting || !plan_same(t->node, node))) {
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "WaitingForDetach",
-                    "waiting until an older VolumeAttachment of volume %s is gone", volume);
+                    "waiting until an older VolumeAttachment of PV %s is gone", volume);
         return plan_detach(o, a);
     }
     if (!t->needed || (t->exists && t->attached))
@@ -56,15 +56,14 @@ bool plan_attach(const struct dc_observed *o, struct dc_action *a)
     if (plan_await_slot(o, a))
         return true;
     if (plan_set(t->error)) {
-        plan_report(
-            a, DC_PHASE_Filling, DC_EVENT_WARNING, "AttachFailed",
-            "volume %s cannot be attached to node %s; the cluster retries automatically: "
-            "%.300s",
-            volume, node, t->error);
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "AttachFailed",
+                    "PV %s cannot be attached to node %s; the cluster retries automatically: "
+                    "%.300s",
+                    volume, node, t->error);
         return plan_do(a, DC_ACT_REST);
     }
     plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Attaching",
-                "waiting for volume %s to be attached to node %s", volume, node);
+                "waiting for PV %s to be attached to node %s", volume, node);
     if (t->exists)
         return plan_do(a, DC_ACT_REST);
     a->node = node;
@@ -78,10 +77,9 @@ static bool choose_node(const struct dc_observed *o, struct dc_action *a)
     if (plan_await_zone(o, a))
         return true;
     if (o->agents.stranded) {
-        plan_report(
-            a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
-            "no node is left that can reach volume %s; starting over with another volume",
-            o->hidden.volume_name);
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
+                    "no node is left that can reach PV %s; starting over with another volume",
+                    o->hidden.volume_name);
         return plan_discard(o, a);
     }
     plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "NoNode",

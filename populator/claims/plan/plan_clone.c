@@ -100,8 +100,8 @@ static const char *find_flaw(const struct dc_observed *o)
         return "the volumes of a namespace share a directory, which a restore would overwrite";
     if (o->class.per_tenant &&
         (!plan_same(s->ns, o->claim.ns) || !(s->snapshot || s->by_volume)))
-        return "the volume is made in the claim's namespace, and the source is no snapshot "
-               "there";
+        return "the volume must be provisioned in the PVC's namespace, and the source is not a "
+               "snapshot in it";
     if (dc_clone_needs_zeroing(o))
         return "the PVC is larger than the source, and the driver may not zero the extra space";
     if (s->lossy && !o->claim.read_only && s->pinned != DC_STRATEGY_CSI)
