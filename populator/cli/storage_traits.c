@@ -28,9 +28,10 @@ static const char *describe_expected_value(const json_t *class, const char *key)
 
 void cli_check_trait_annotations(const json_t *class, struct cli_findings *f)
 {
-    static const char *const keys[] = {DC_NOTE_OUTLIVES_NODES, DC_NOTE_SNAPSHOTS_CROSS_ZONES,
-                                       DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME, DC_NOTE_MAX_SNAPSHOTS,
-                                       DC_NOTE_ACCESS_MODES};
+    static const char *const keys[] = {
+        DC_NOTE_OUTLIVES_NODES,        DC_NOTE_DETACH_STOPS_WRITES,
+        DC_NOTE_SNAPSHOTS_CROSS_ZONES, DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME,
+        DC_NOTE_MAX_SNAPSHOTS,         DC_NOTE_ACCESS_MODES};
 
     for (size_t i = 0; i < DC_LEN(keys); i++) {
         const char *value = dc_json_annotation(class, keys[i]);

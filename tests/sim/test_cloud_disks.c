@@ -43,7 +43,7 @@ static void create_zones(const char *annotations)
 
 static void keep_volumes_of_empty_zone(void)
 {
-    create_zones("");
+    create_zones(DC_NOTE_DETACH_STOPS_WRITES ": 'true'");
     use_image("app", "cached", "first", IN_A);
     sim_source(URL)->fill_ms = 10 * SIM_MINUTE;
     const json_t *claim = create_claim("disk", create_import("image", URL), IN_A);

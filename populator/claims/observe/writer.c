@@ -6,6 +6,8 @@
 
 #include "agents/nodes.h"
 #include "agents/worker.h"
+#include "base/text/text_list.h"
+#include "runtime/storage/traits.h"
 
 static bool is_writer_lost(struct dc_view *view, const struct dc_observed *o, bool pod_has_run)
 {
@@ -17,6 +19,14 @@ static bool is_writer_lost(struct dc_view *view, const struct dc_observed *o, bo
     if (o->worker.state == DC_WORKER_NONE)
         return dc_node_gone(node) || (pod_has_run && dc_node_down(node));
     return dc_node_gone(node) && strcmp(o->worker.node, o->writer.node) == 0;
+}
+
+/* Kubernetes would attach a ReadWriteMany volume to a second node without waiting for the detach. */
+static bool can_be_fenced(const struct dc_observation *s)
+{
+    return s->observed.attachment.needed &&
+           dc_volume_traits(s->volume, s->class).detach_stops_writes &&
+           !dc_json_texts_have(dc_json_at(s->volume, "spec.accessModes"), "ReadWriteMany");
 }
 
 static struct dc_node_rank rank_by_failures(const void *arg, const json_t *node, bool has_agent)
@@ -83,6 +93,7 @@ void dc_observe_writer(struct dc_view *view, struct dc_observation *s)
     w->node = recorded ? recorded : o->hidden.node;
     w->lost =
         w->node[0] && o->hidden.volume_name[0] && is_writer_lost(view, o, recorded != NULL);
+    w->can_be_fenced = w->lost && can_be_fenced(s);
     if (o->hidden.route.writer == DC_WRITER_AGENT &&
         (o->fill.state == DC_FILL_FAILED || o->fill.lost > 0))
         observe_failures(view, s);

@@ -186,10 +186,11 @@ struct dc_obs_fill {
 
 /* The agent or worker pod that was last asked to write the volume. See plan_replace.c. */
 struct dc_obs_writer {
-    const char *node; /* As recorded on the temporary PVC, or "". */
-    bool unrecorded;  /* A worker pod runs on another node than the recorded one. */
-    bool exited;      /* kubelet reports that the worker pod has ended. */
-    bool lost;        /* It has left the cluster without confirming that it has stopped. */
+    const char *node;   /* As recorded on the temporary PVC, or "". */
+    bool unrecorded;    /* A worker pod runs on another node than the recorded one. */
+    bool exited;        /* kubelet reports that the worker pod has ended. */
+    bool lost;          /* It has left the cluster without confirming that it has stopped. */
+    bool can_be_fenced; /* It is stopped by the detach that precedes the next attachment. */
 
     /* The rest is observed only while an agent's fill fails. */
     unsigned repeats; /* Tries in a row that have failed in the same way without progress. */

@@ -6,7 +6,7 @@
  * Deleting or tainting a Node confirms nothing: the machine may be cut off from the cluster and
  * still reach the storage. A lease would not help either, because a paused machine completes its
  * writes when it resumes. So the PVC gets a new volume, and writers need no contact with the
- * controller to go on.
+ * controller to go on. Only a cloud disk is kept, because detaching it stops the old writer.
  *
  * A fill that keeps failing without progress gets a new volume too, on another node if possible.
  * Stored data is given up only if the volume or its agent is out of reach, because a new attempt

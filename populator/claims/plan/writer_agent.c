@@ -135,6 +135,18 @@ bool plan_replace_agents(const struct dc_observed *o, struct dc_action *a)
     return plan_discard(o, a);
 }
 
+static bool leave_lost_node(const struct dc_observed *o, struct dc_action *a)
+{
+    if (!o->writer.can_be_fenced)
+        return plan_leave_lost_writer(o, a);
+    plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "NodeGone",
+                "node %s is gone; populating PV %s from another node once it is detached",
+                o->hidden.node, o->hidden.volume_name);
+    if (plan_detach(o, a) || plan_end_export(o, a))
+        return true;
+    return choose_node(o, a);
+}
+
 static void report_start(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
@@ -185,7 +197,7 @@ static bool start_fill(const struct dc_observed *o, struct dc_action *a)
     if (p->deferred && !o->agents.on_fill_node && o->agents.fill_node_gone)
         return replace_waiting(o, a);
     if (!o->agents.on_fill_node && o->agents.fill_node_gone)
-        return plan_leave_lost_writer(o, a);
+        return leave_lost_node(o, a);
     if (!o->agents.on_fill_node) {
         plan_report(
             a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentLost",

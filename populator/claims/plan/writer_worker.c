@@ -177,7 +177,7 @@ static bool run_worker(const struct dc_observed *o, struct dc_action *a)
         return false;
     if (o->hidden.generation < 1)
         return plan_record(o->hidden.node, 1, a);
-    if (o->writer.lost)
+    if (o->writer.lost && !o->writer.can_be_fenced)
         return plan_leave_lost_writer(o, a);
     if (o->writer.unrecorded) {
         a->node = w->node;

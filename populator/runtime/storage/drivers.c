@@ -34,7 +34,8 @@
 #define DIRECT   .serves_agents = true, .isolates_volumes = true, .restores_at_once = true
 
 /* A cloud's disks are the same for its CSI driver and for its in-tree provisioner. */
-#define CLOUD_DISK      .lifetime = DC_OUTLIVES_NODES, .new_space = DC_SPACE_ERASED
+#define CLOUD_DISK \
+    .lifetime = DC_OUTLIVES_NODES, .detach_stops_writes = true, .new_space = DC_SPACE_ERASED
 #define CLOUD_SNAPSHOTS .snapshots_cross_zones = true, .snapshots_outlive_volume = true
 #define EBS_DISK                                             \
     CLOUD_DISK, .sources.lifetime = "Amazon EBS User Guide", \

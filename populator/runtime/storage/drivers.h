@@ -61,6 +61,8 @@ struct dc_storage_traits {
     /* Each volume gets its own disk, subvolume or directory, in any StorageClass. */
     bool isolates_volumes;
     enum dc_volume_lifetime lifetime;
+    /* A detach takes the disk away from its machine, even one that does not respond. */
+    bool detach_stops_writes;
     enum dc_new_space new_space;
     /* Whatever new_space is, a clone reads as zeros beyond the size of its source. */
     bool clones_end_in_zeros;

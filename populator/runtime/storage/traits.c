@@ -48,6 +48,8 @@ static void override_volumes(const json_t *class, struct dc_storage_traits *t)
     const unsigned modes =
         dc_parse_access_modes(dc_json_annotation(class, DC_NOTE_ACCESS_MODES));
 
+    t->detach_stops_writes =
+        dc_declared_or(class, DC_NOTE_DETACH_STOPS_WRITES, t->detach_stops_writes);
     if (dc_is_declared(class, DC_NOTE_OUTLIVES_NODES, "true"))
         t->lifetime = DC_OUTLIVES_NODES;
     if (dc_is_declared(class, DC_NOTE_OUTLIVES_NODES, "false"))

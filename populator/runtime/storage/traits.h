@@ -11,6 +11,7 @@
 #define DC_NOTE_OUTLIVES_NODES           DC_PREFIX "outlives-nodes"
 #define DC_NOTE_SNAPSHOTS_CROSS_ZONES    DC_PREFIX "snapshots-cross-zones"
 #define DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME DC_PREFIX "snapshots-outlive-volume"
+#define DC_NOTE_DETACH_STOPS_WRITES      DC_PREFIX "detach-stops-writes"
 #define DC_NOTE_MAX_SNAPSHOTS            DC_PREFIX "max-snapshots"
 #define DC_NOTE_ACCESS_MODES             DC_PREFIX "access-modes"
 

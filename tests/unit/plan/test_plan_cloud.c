@@ -8,60 +8,72 @@
 #define POD_DUE \
     (o->attachment.exists = o->attachment.pod_is_due = true, o->attachment.offered_ms = AT_MS)
 #define UNTESTED (o->class.read_only = DC_READ_ONLY_UNTESTED, o->hidden.populated = "none")
+#define NODE_LOST                    \
+    (o->agents.on_fill_node = false, \
+     o->agents.fill_node_gone = o->writer.lost = o->writer.can_be_fenced = true)
 
-#define CASES(X)                                                                             \
-    X(empty_zone, bound, REST, Filling, "WaitingForNode", EMPTY_ZONE)                        \
-    X(zone_emptied, fill, REST, Filling, "WaitingForNode", EMPTY_ZONE;                       \
-      o->agents.on_fill_node = false; o->agents.fill_node_gone = true)                       \
-    X(empty_zone_of_clone, bound, REST, Filling, "WaitingForNode", EMPTY_ZONE;               \
-      o->hidden.route.writer = DC_WRITER_DRIVER; o->attachment.awaits_copy = true)           \
-    X(many_lost, resolve, REST, Pending, "TooManyVolumes", o->restarts = 10;                 \
-      o->now_ms = 3599999)                                                                   \
-    X(many_lost_an_hour_ago, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",     \
-      o->restarts = 10;                                                                      \
-      o->now_ms = 3600000)                                                                   \
-    X(queued, fill, REST, Filling, "WaitingForSlot",                                         \
-      o->attachment.needed = o->attachment.is_queued = true)                                 \
-    X(queued_worker, worker, REST, Filling, "WaitingForSlot",                                \
-      o->worker.state = DC_WORKER_NONE;                                                      \
-      o->attachment.is_queued = true)                                                        \
-    X(late_device, failed, REST, Filling, "SourceUnreachable", NO_DEVICE; o->idle = 6)       \
-    X(missing_device, failed, DELETE_HIDDEN_CLAIM, Pending, "DirectModeFailed", NO_DEVICE;   \
-      o->idle = 7)                                                                           \
-    X(kept_for_pod, populated, REBIND, Rebinding, "Rebinding", POD_DUE)                      \
-    X(pod_too_late, populated, REST, Rebinding, "WaitingForDetach", POD_DUE;                 \
-      o->attachment.deleting = true)                                                         \
-    X(read_only_pod, populated, DETACH, Rebinding, "WaitingForDetach", POD_DUE;              \
-      o->claim.read_only = true)                                                             \
-    X(pod_of_clone, populated, REBIND, Rebinding, "Rebinding", POD_DUE;                      \
-      o->origin.clone = o->origin.covered = o->origin.granted = true)                        \
-    X(pod_without_grant, populated, DETACH, Rebinding, "WaitingForDetach", POD_DUE;          \
-      o->origin.clone = o->origin.covered = true)                                            \
-    X(offered, done, REST, Succeeded, "Populated", POD_DUE)                                  \
-    X(not_taken, done, DETACH, Succeeded, "Populated", POD_DUE; o->now_ms += 60000)          \
-    X(slowly_taken, done, REST, Succeeded, "Populated", POD_DUE; o->now_ms += 60000;         \
-      o->attachment.successor = DC_SUCCESSOR_PENDING)                                        \
-    X(in_the_way, done, DETACH, Succeeded, "Populated", POD_DUE; o->now_ms += 60000;         \
-      o->attachment.successor = DC_SUCCESSOR_FAILING)                                        \
-    X(taken, done, HAND_OVER_ATTACHMENT, Succeeded, "Populated", POD_DUE;                    \
-      o->attachment.successor = DC_SUCCESSOR_ATTACHED)                                       \
-    X(mode_refused, resolve, REST, Failed, "AccessModeUnsupported",                          \
-      o->class.read_only = DC_READ_ONLY_REFUSED)                                             \
-    X(mode_untestable, populated, REBIND, Rebinding, "Rebinding", UNTESTED)                  \
-    X(still_writable, attached, DETACH, Rebinding, "Rebinding", UNTESTED)                    \
-    X(still_writable_for_worker, worked, REST, Rebinding, "WaitingForDetach",                \
-      o->worker.state = DC_WORKER_NONE;                                                      \
-      o->claim.read_only = o->volume.attached = true)                                        \
-    X(set_mode, populated, SET_ACCESS_MODE, Rebinding, "Rebinding", UNTESTED;                \
-      o->attachment.needed = true)                                                           \
-    X(try_mode, populated, ATTACH, Filling, "Attaching", UNTESTED;                           \
-      o->attachment.needed = o->volume.read_only = true)                                     \
-    X(mode_works, attached, RECORD_ACCESS_MODE, Rebinding, "Rebinding", UNTESTED;            \
-      o->volume.read_only = true)                                                            \
-    X(mode_fails, attached, RECORD_FAILED, Failed, "AccessModeUnsupported", UNTESTED;        \
-      o->volume.read_only = true; o->attachment.error = "rpc error: code = InvalidArgument") \
-    X(mode_failed, attached, DETACH, Failed, "AccessModeUnsupported", UNTESTED;              \
-      o->hidden.failed_reason = "AccessModeUnsupported")
+#define CASES(X)                                                                              \
+    X(empty_zone, bound, REST, Filling, "WaitingForNode", EMPTY_ZONE)                         \
+    X(zone_emptied, fill, REST, Filling, "WaitingForNode", EMPTY_ZONE;                        \
+      o->agents.on_fill_node = false;                                                         \
+      o->agents.fill_node_gone = o->writer.can_be_fenced = true)                              \
+    X(empty_zone_of_clone, bound, REST, Filling, "WaitingForNode", EMPTY_ZONE;                \
+      o->hidden.route.writer = DC_WRITER_DRIVER; o->attachment.awaits_copy = true)            \
+    X(many_lost, resolve, REST, Pending, "TooManyVolumes", o->restarts = 10;                  \
+      o->now_ms = 3599999)                                                                    \
+    X(many_lost_an_hour_ago, resolve, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning",      \
+      o->restarts = 10;                                                                       \
+      o->now_ms = 3600000)                                                                    \
+    X(queued, fill, REST, Filling, "WaitingForSlot",                                          \
+      o->attachment.needed = o->attachment.is_queued = true)                                  \
+    X(queued_worker, worker, REST, Filling, "WaitingForSlot",                                 \
+      o->worker.state = DC_WORKER_NONE;                                                       \
+      o->attachment.is_queued = true)                                                         \
+    X(late_device, failed, REST, Filling, "SourceUnreachable", NO_DEVICE; o->idle = 6)        \
+    X(missing_device, failed, DELETE_HIDDEN_CLAIM, Pending, "DirectModeFailed", NO_DEVICE;    \
+      o->idle = 7)                                                                            \
+    X(kept_for_pod, populated, REBIND, Rebinding, "Rebinding", POD_DUE)                       \
+    X(pod_too_late, populated, REST, Rebinding, "WaitingForDetach", POD_DUE;                  \
+      o->attachment.deleting = true)                                                          \
+    X(read_only_pod, populated, DETACH, Rebinding, "WaitingForDetach", POD_DUE;               \
+      o->claim.read_only = true)                                                              \
+    X(pod_of_clone, populated, REBIND, Rebinding, "Rebinding", POD_DUE;                       \
+      o->origin.clone = o->origin.covered = o->origin.granted = true)                         \
+    X(pod_without_grant, populated, DETACH, Rebinding, "WaitingForDetach", POD_DUE;           \
+      o->origin.clone = o->origin.covered = true)                                             \
+    X(offered, done, REST, Succeeded, "Populated", POD_DUE)                                   \
+    X(not_taken, done, DETACH, Succeeded, "Populated", POD_DUE; o->now_ms += 60000)           \
+    X(slowly_taken, done, REST, Succeeded, "Populated", POD_DUE; o->now_ms += 60000;          \
+      o->attachment.successor = DC_SUCCESSOR_PENDING)                                         \
+    X(in_the_way, done, DETACH, Succeeded, "Populated", POD_DUE; o->now_ms += 60000;          \
+      o->attachment.successor = DC_SUCCESSOR_FAILING)                                         \
+    X(taken, done, HAND_OVER_ATTACHMENT, Succeeded, "Populated", POD_DUE;                     \
+      o->attachment.successor = DC_SUCCESSOR_ATTACHED)                                        \
+    X(mode_refused, resolve, REST, Failed, "AccessModeUnsupported",                           \
+      o->class.read_only = DC_READ_ONLY_REFUSED)                                              \
+    X(mode_untestable, populated, REBIND, Rebinding, "Rebinding", UNTESTED)                   \
+    X(still_writable, attached, DETACH, Rebinding, "Rebinding", UNTESTED)                     \
+    X(still_writable_for_worker, worked, REST, Rebinding, "WaitingForDetach",                 \
+      o->worker.state = DC_WORKER_NONE;                                                       \
+      o->claim.read_only = o->volume.attached = true)                                         \
+    X(set_mode, populated, SET_ACCESS_MODE, Rebinding, "Rebinding", UNTESTED;                 \
+      o->attachment.needed = true)                                                            \
+    X(try_mode, populated, ATTACH, Filling, "Attaching", UNTESTED;                            \
+      o->attachment.needed = o->volume.read_only = true)                                      \
+    X(mode_works, attached, RECORD_ACCESS_MODE, Rebinding, "Rebinding", UNTESTED;             \
+      o->volume.read_only = true)                                                             \
+    X(mode_fails, attached, RECORD_FAILED, Failed, "AccessModeUnsupported", UNTESTED;         \
+      o->volume.read_only = true; o->attachment.error = "rpc error: code = InvalidArgument")  \
+    X(mode_failed, attached, DETACH, Failed, "AccessModeUnsupported", UNTESTED;               \
+      o->hidden.failed_reason = "AccessModeUnsupported")                                      \
+    X(fence, attached, DETACH, Filling, "NodeGone", NODE_LOST)                                \
+    X(fencing, attached, REST, Filling, "NodeGone", NODE_LOST; o->attachment.deleting = true) \
+    X(fenced_copy, fill, END_EXPORT, Filling, "NodeGone", NODE_LOST;                          \
+      o->export.node = "node-3"; o->export.agent = true)                                      \
+    X(fenced, fill, RECORD_FILL, Filling, "NodeGone", NODE_LOST;                              \
+      o->agents.fit_node = "node-2")                                                          \
+    X(fenced_worker, worker, CREATE_WORKER, Filling, "WorkerStarting", NODE_LOST;             \
+      o->worker.state = DC_WORKER_NONE)
 
 CASES(PLAN_CHANGE)
 
