@@ -93,7 +93,7 @@ static void test_not_needed(void **state)
     json_t *csi = dc_json_at(f->volume, "spec.csi");
 
     json_object_set_new(csi, "driver", json_string("ebs.csi.aws.com"));
-    assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_NONE);
+    assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_REFUSED); /* no class */
     json_object_set_new(csi, "driver", json_string("rook-ceph.rbd.csi.ceph.com"));
     assert_int_equal(dc_device_clone_next(&f->spec), DC_DEVICE_CLONE_REFUSED); /* no class */
     json_object_set_new(json_object_get(f->volume, "spec"), "volumeMode",
