@@ -3,15 +3,13 @@
 #include "claims/agent_checks.h"
 
 #include <stdlib.h>
-#include <string.h>
 
+#include "agents/job_calls.h"
 #include "base/num.h"
 #include "decant/log.h"
 #include "runtime/process/runtime.h"
 
-#define LIST_MS   10000u
-#define CANCEL_MS 300000u /* a volume may take long to be taken off */
-#define RETRY_MS  20000u
+#define RETRY_MS 20000u
 /* An agent that is restarting fails fewer checks in a row than this. */
 #define FAILURES_TO_REPORT 4u
 
@@ -59,8 +57,7 @@ static json_t *find_orphans(struct dc_view *view,
         const char *id = list->fills[i]->fill_id;
 
         /* Exports have a controller of their own. */
-        if (strncmp(id, DC_EXPORT_ID_PREFIX, strlen(DC_EXPORT_ID_PREFIX)) != 0 &&
-            !dc_view_by_uid(view, DC_KUBE_PVC, id))
+        if (!dc_get_export_of_job(id) && !dc_view_by_uid(view, DC_KUBE_PVC, id))
             (void)json_object_set_new(orphans, id, json_integer(list->fills[i]->generation));
     }
     return orphans;
@@ -89,7 +86,6 @@ static void take_result(struct dc_view *view, const char *node, struct agent *a,
 static void reconcile_agent(struct dc_view *view, const json_t *pod, void *state,
                             struct dc_outcome *out)
 {
-    const Decant__V1alpha1__ListFillsRequest req = DECANT__V1ALPHA1__LIST_FILLS_REQUEST__INIT;
     const struct dc_claims *c = view->context;
     struct agent *a = state;
     struct dc_agent_pod agent;
@@ -107,13 +103,12 @@ static void reconcile_agent(struct dc_view *view, const json_t *pod, void *state
         dc_wake_in(out, a->due_ms - view->now_ms);
     } else if (dc_agents_take_turn(c->agents, view, &a->turn_ms, out)) {
         out->step = 1;
-        dc_call_agent(out, c->agents, &agent, "ListFills", &req.base, LIST_MS);
+        dc_call_list_jobs((struct dc_job_call){c->agents, &agent, out});
     }
 }
 
 static void cancel_orphans(void *context, const json_t *pod, void *state)
 {
-    Decant__V1alpha1__CancelFillRequest req = DECANT__V1ALPHA1__CANCEL_FILL_REQUEST__INIT;
     dc_autojson json_t *orphans = dc_steal(((struct agent *)state)->orphans);
     const struct dc_claims *c = context;
     struct dc_agent_pod agent;
@@ -125,9 +120,8 @@ static void cancel_orphans(void *context, const json_t *pod, void *state)
     json_object_foreach (orphans, id, generation) {
         dc_log(DC_LOG_INFO, "control", "cancelling an orphaned fill", {"fill", id},
                {"node", agent.node});
-        req.fill_id = (char *)(uintptr_t)id;
-        req.generation = json_integer_value(generation);
-        dc_agents_notify(c->agents, &agent, "CancelFill", &req.base, CANCEL_MS);
+        dc_call_cancel_job((struct dc_job_call){c->agents, &agent, NULL}, id,
+                           json_integer_value(generation), false);
     }
 }
 
