@@ -321,7 +321,7 @@ spec:
                       type: object
                       description: >-
                         Owner, permissions and modification time of disk.img. Default: 107:107 and 0660, for
-                        KubeVirt.
+                        KubeVirt, or 0666 if everybody can write to the volume's directory.
                       required: [uid, gid, mode, mtime]
                       properties: &stat
                         uid: {type: integer, format: int64, minimum: 0, maximum: 4294967294, description: Numeric user ID.}
