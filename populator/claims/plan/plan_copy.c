@@ -202,7 +202,7 @@ bool plan_copy(const struct dc_observed *o, struct dc_action *a)
         return not_restored(o, a);
     if (o->copy_source.ready && !o->copy_source.deleting)
         return await_device_clone(o, a);
-    if (needs_snapshot(o)) {
+    if (needs_snapshot(o) || o->copy_source.made) {
         if (!plan_share_snapshot(o, a) && !plan_copy_source_refused(o, a) &&
             !plan_await_proxy(o, a))
             await_restore(o, a);

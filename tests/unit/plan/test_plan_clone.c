@@ -228,6 +228,8 @@ static void at_gone(struct dc_observed *o)
     X(copy_source_made, copy_source, REST, Provisioning, "Restoring", o->copy_source.exists = true) \
     X(copy_source_awaits, copy_source, BIND_HIDDEN, Provisioning, "Restoring", \
       o->copy_source.exists = o->copy_source.made = true) \
+    X(copy_source_after_use, copy_source, BIND_HIDDEN, Provisioning, "Restoring", \
+      (o->origin.snapshot = false, o->copy_source.exists = o->copy_source.made = true)) \
     X(copy_source_not_new, copy_source, RETURN_VOLUME, Provisioning, "VolumeNotNew", \
       o->copy_source.exists = o->copy_source.foreign = true) \
     X(copy_source_given_back, copy_source, DELETE_COPY_SOURCE, Provisioning, "VolumeNotNew", \
