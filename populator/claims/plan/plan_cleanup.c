@@ -39,6 +39,8 @@ bool plan_drop_copy_source(const struct dc_observed *o, struct dc_action *a)
         return false;
     if (o->copy_source.foreign)
         return plan_do(a, DC_ACT_RETURN_VOLUME);
+    if (plan_await_late_scratch_volume(o, a))
+        return true;
     return plan_do(a, o->copy_source.deleting ? DC_ACT_REST : DC_ACT_DELETE_COPY_SOURCE);
 }
 

@@ -54,6 +54,8 @@ plan_step plan_await_marked_volume;
 plan_step plan_await_proxy;
 /* Holds a deleted temporary PVC briefly, so that a volume under way is discarded with it. */
 plan_step plan_await_late_volume;
+/* The same for the PVC that is copied from, which has no finalizer and so is deleted later. */
+plan_step plan_await_late_scratch_volume;
 
 /* --- Writers: these always decide --- */
 

@@ -43,6 +43,15 @@ bool plan_await_late_volume(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
+bool plan_await_late_scratch_volume(const struct dc_observed *o, struct dc_action *a)
+{
+    const uint64_t since_ms =
+        o->claim.deleting ? o->claim.deleting_ms : o->driver_wait.since_ms;
+
+    return o->proxy.state == DC_PROXY_PENDING && o->proxy.failures == 0 &&
+           plan_must_wait(o, since_ms, LATE_VOLUME_MS, a);
+}
+
 bool dc_proxy_is_valid(const struct dc_proxy_facts *f)
 {
     return f->requester == DC_REQUESTER_WAITS && f->in_expected_place && f->has_expected_spec &&

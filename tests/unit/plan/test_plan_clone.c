@@ -230,6 +230,15 @@ static void at_gone(struct dc_observed *o)
       o->copy_source.exists = o->copy_source.made = true) \
     X(copy_source_after_use, copy_source, BIND_HIDDEN, Provisioning, "Restoring", \
       (o->origin.snapshot = false, o->copy_source.exists = o->copy_source.made = true)) \
+    X(copy_source_late, copy_source, REST, Failed, "ClaimDeleted", \
+      (o->claim.deleting = o->copy_source.exists = true, o->claim.deleting_ms = AT_MS, \
+       o->proxy.state = DC_PROXY_PENDING)) \
+    X(copy_source_too_late, copy_source, DELETE_COPY_SOURCE, Failed, "ClaimDeleted", \
+      (o->claim.deleting = o->copy_source.exists = true, o->claim.deleting_ms = AT_MS - 60000, \
+       o->proxy.state = DC_PROXY_PENDING)) \
+    X(copy_source_not_coming, copy_source, DELETE_COPY_SOURCE, Failed, "ClaimDeleted", \
+      (o->claim.deleting = o->copy_source.exists = true, o->claim.deleting_ms = AT_MS, \
+       o->proxy.state = DC_PROXY_PENDING, o->proxy.failures = 1)) \
     X(copy_source_not_new, copy_source, RETURN_VOLUME, Provisioning, "VolumeNotNew", \
       o->copy_source.exists = o->copy_source.foreign = true) \
     X(copy_source_given_back, copy_source, DELETE_COPY_SOURCE, Provisioning, "VolumeNotNew", \
