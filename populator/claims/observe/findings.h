@@ -6,10 +6,10 @@
 
 #include "agents/source.h"
 #include "kube/object.h"
-#include "plan/plan.h"
-#include "runtime/names.h"
 #include "observe/entry_text.h"
 #include "observe/secrets_findings.h"
+#include "plan/plan.h"
+#include "runtime/names.h"
 
 struct dc_entry;
 struct dc_fill_stream;

@@ -150,8 +150,7 @@ static struct dc_opt *add_work(struct dc_opt *o, struct dc_settings *s,
                            .value = &s->disabled,
                            .arg = "NAME",
                            .help = s->disable_help};
-    *o++ =
-        (struct dc_opt){
+    *o++ = (struct dc_opt){
         .name = "disable-feature",
         .kind = DC_OPT_LIST,
         .value = &s->disabled_features,
@@ -160,7 +159,8 @@ static struct dc_opt *add_work(struct dc_opt *o, struct dc_settings *s,
             "Feature whose roles are not installed: protection (snapshots, restores, exports "
             "and backups) or cdi (all of CDI's kinds). Its controllers are off, and its "
             "objects are not read. May be repeated. Default: none."};
-    *o++ = (struct dc_opt){.name = "release-claims",
+    *o++ =
+        (struct dc_opt){.name = "release-claims",
                         .kind = DC_OPT_FLAG,
                         .value = &s->config.release,
                         .help = "Prepare for uninstalling, then exit: stop all transfers and "
