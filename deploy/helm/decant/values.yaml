@@ -167,4 +167,3 @@ networkPolicy:
 monitoring:
   enabled: false # Install a PodMonitor and alerts. Needs the CRDs of the Prometheus operator.
   manualUrl: "" # URL at which you serve deploy/docs, for the alerts' runbook links.
-  manualUrl: "" # URL at which you serve deploy/docs, for the alerts' runbook links.
