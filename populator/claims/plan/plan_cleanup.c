@@ -231,7 +231,8 @@ static bool is_filled(const struct dc_observed *o)
     const struct dc_obs_claim *u = &o->claim;
 
     return plan_set(u->volume_name) || u->lost || plan_same(o->volume.claim_uid, u->uid) ||
-           (o->hidden.ours && plan_set(o->hidden.populated)) ||
+           (o->hidden.ours && plan_set(o->hidden.populated) &&
+            !plan_set(o->hidden.failed_reason)) ||
            o->volume.history == DC_HISTORY_GIVEN_TO_CLAIM;
 }
 

@@ -73,7 +73,10 @@
     X(fenced, fill, RECORD_FILL, Filling, "NodeGone", NODE_LOST;                              \
       o->agents.fit_node = "node-2")                                                          \
     X(fenced_worker, worker, CREATE_WORKER, Filling, "WorkerStarting", NODE_LOST;             \
-      o->worker.state = DC_WORKER_NONE)
+      o->worker.state = DC_WORKER_NONE)                                                       \
+    X(mode_failed_uninstall, populated, DELETE_HIDDEN_CLAIM, Pending, "Uninstalling",         \
+      o->releasing = true;                                                                    \
+      o->hidden.failed_reason = "AccessModeUnsupported")
 
 CASES(PLAN_CHANGE)
 
