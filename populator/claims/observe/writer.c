@@ -7,6 +7,7 @@
 #include "agents/nodes.h"
 #include "agents/worker.h"
 #include "base/text/text_list.h"
+#include "runtime/sidecars.h"
 #include "runtime/storage/traits.h"
 
 static bool is_writer_lost(struct dc_view *view, const struct dc_observed *o, bool pod_has_run)
@@ -100,8 +101,7 @@ void dc_observe_writer(struct dc_view *view, struct dc_observation *s)
     if (!s->worker || !o->worker.current)
         return;
     const enum dc_worker_state state = dc_worker_state_of(s->worker);
-    const json_t *container =
-        json_array_get(dc_json_at(s->worker, "status.containerStatuses"), 0);
+    const json_t *container = dc_find_worker_status(s->worker);
 
     w->unrecorded = state == DC_WORKER_RUNS && strcmp(dc_text(recorded), o->worker.node) != 0;
     /* The pod garbage collector marks pods as failed, but only kubelet reports on containers. */

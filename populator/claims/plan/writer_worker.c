@@ -63,6 +63,9 @@ static bool handle_lost(const struct dc_observed *o, struct dc_action *a)
     plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "WaitingForWorker",
                 "waiting for the previous worker pod of PV %s to terminate",
                 o->hidden.volume_name);
+    /* Without a node, the record says that no writer is left. */
+    if (o->writer.exited && plan_set(o->writer.node))
+        return plan_do(a, DC_ACT_RECORD_WRITER);
     return plan_drop_worker(o, a);
 }
 

@@ -76,7 +76,12 @@
       o->worker.state = DC_WORKER_NONE)                                                       \
     X(mode_failed_uninstall, populated, DELETE_HIDDEN_CLAIM, Pending, "Uninstalling",         \
       o->releasing = true;                                                                    \
-      o->hidden.failed_reason = "AccessModeUnsupported")
+      o->hidden.failed_reason = "AccessModeUnsupported")                                      \
+    X(drained, worker, RECORD_WRITER, Filling, "WaitingForWorker", o->hidden.generation = 2;  \
+      o->worker.deleting = o->writer.exited = true; o->writer.node = "node-1")                \
+    X(drain_recorded, worker, REST, Filling, "WaitingForWorker", o->hidden.generation = 2;    \
+      o->worker.deleting = o->writer.exited = true; o->writer.node = "";                      \
+      o->worker.overdue_ms = AT_MS)
 
 CASES(PLAN_CHANGE)
 
