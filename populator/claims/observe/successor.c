@@ -49,8 +49,12 @@ static enum dc_successor get_state(const json_t *theirs)
         return DC_SUCCESSOR_NONE;
     if (dc_json_bool(theirs, "status.attached"))
         return DC_SUCCESSOR_ATTACHED;
-    return dc_json_at(theirs, "status.attachError") ? DC_SUCCESSOR_FAILING
-                                                    : DC_SUCCESSOR_PENDING;
+    /* After any other error, a retry could succeed just before our detach takes the disk away. */
+    const char *error = dc_json_text_or_empty(theirs, "status.attachError.message");
+
+    return strstr(error, "code = AlreadyExists") || strstr(error, "code = FailedPrecondition")
+               ? DC_SUCCESSOR_FAILING
+               : DC_SUCCESSOR_PENDING;
 }
 
 void dc_observe_successor(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
