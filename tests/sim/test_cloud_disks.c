@@ -126,17 +126,21 @@ static void copy_across_zones(void)
 
 /* --- Attachments --- */
 
-/* Two nodes have four slots each. */
-static void leave_slots_for_pods(void)
+static void give_nodes_four_slots(void)
 {
-    const json_t *import = create_import("image", URL), *claims[8];
-    size_t most = 0;
-
     sim_each (node, DC_KUBE_CSINODE, NULL)
         sim_patch(node,
                   "{spec: {drivers: [{name: " SIM_DRIVER
                   ", nodeID: %s, allocatable: {count: 4}}]}}",
                   sim_name(node));
+}
+
+static void leave_slots_for_pods(void)
+{
+    const json_t *import = create_import("image", URL), *claims[8];
+    size_t most = 0;
+
+    give_nodes_four_slots();
     create_zones("");
     sim_source(URL)->fill_ms = 20 * SIM_SECOND;
     for (size_t i = 0; i < DC_LEN(claims); i++)
@@ -288,6 +292,22 @@ static void read_device_through_snapshot(void)
               sim_count(DC_KUBE_SNAPSHOTCONTENT, NULL) == 0);
 }
 
+static void overtake_failing_imports(void)
+{
+    const json_t *import = create_import("image", URL);
+
+    give_nodes_four_slots();
+    create_zones("");
+    sim_source(URL)->fill_ms = SIM_HOUR;
+    create_claim("one", import, IN_A);
+    create_claim("two", import, IN_A);
+    sim_await(sim_running_fills() == 2);
+    sim_source(URL)->http_status = 503;
+    sim_source(URL)->fill_ms = SIM_SECOND;
+    sim_restart_agent("node-1");
+    await_filled(create_claim("three", create_import("other", URL "2"), IN_A), URL "2");
+}
+
 /* --- The scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -321,6 +341,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(share_snapshot_of_cache, with_agents, 5)},
     {SCENARIO(read_in_tree_disk, with_pods, 3), .certificates = true},
     {SCENARIO(read_device_through_snapshot, with_pods, 4), .certificates = true},
+    {SCENARIO(overtake_failing_imports, with_agents, 3)},
 };
 
 SIM_MAIN(scenarios)

@@ -657,11 +657,11 @@ int dc_observe_claim(struct dc_observer *observer, struct dc_view *view, struct 
     observe_returned(view, e, ret);
     dc_observe_worker(view, e, ret);
     dc_observe_nodes(view, e, ret);
-    dc_observe_slots(view, ret);
     dc_observe_successor(view, e, ret);
     dc_observe_spares(view, e, ret);
     observe_findings(view, e, ret);
     dc_observe_writer(view, ret);
+    dc_observe_slots(view, ret);
     if (o->hidden.uid[0])
         (void)snprintf(e->fill_id, sizeof e->fill_id, "%s", o->hidden.uid);
     return 0;

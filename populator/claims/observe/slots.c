@@ -2,10 +2,13 @@
 /* observe/slots.c - see slots.h. */
 #include "observe/slots.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "agents/nodes.h"
 #include "base/num.h"
+
+#define FAILED_TRIES 5u
 
 static bool wants_slot(const struct dc_observation *s)
 {
@@ -37,25 +40,38 @@ static const char *count_pool(struct dc_view *view, const json_t *volume, const 
     return first;
 }
 
+/* A fill can fail for days, and must not use up the share of the others meanwhile. */
+static bool is_failing(const struct dc_observed *o)
+{
+    return o->idle >= FAILED_TRIES || o->secrets.state == DC_SECRETS_MISSING ||
+           (o->worker.state == DC_WORKER_WAITS && o->worker.reason[0]);
+}
+
 void dc_observe_slots(const struct dc_view *view, struct dc_observation *s)
 {
     struct dc_observed *o = &s->observed;
     struct dc_node_tally *tally = &s->observer->slots;
     const bool is_pooled = dc_writer_is_pod(o->hidden.route.writer);
     const bool has_slot = o->attachment.exists || s->worker;
-    const char *place = o->hidden.node, *reserved = dc_tally_node(tally, o->claim.uid);
-    const bool needs_slot = o->attachment.needed && (has_slot || wants_slot(s));
+    char reserved[256];
 
-    if (needs_slot && reserved[0] && (is_pooled || strcmp(reserved, place) == 0))
-        return;
+    (void)snprintf(reserved, sizeof reserved, "%s", dc_tally_node(tally, o->claim.uid));
     dc_tally_remove(tally, o->claim.uid);
-    if (!needs_slot)
+    if (!o->attachment.needed || !(has_slot || wants_slot(s)))
         return;
 
+    const char *driver = dc_json_text_or_empty(s->volume, "spec.csi.driver"),
+               *place = o->hidden.node;
+    const char *scope = is_pooled ? "pool" : "node";
+    const uint64_t all = dc_tally_group(scope, "", driver),
+                   failing = dc_tally_group(scope, "failing", driver);
+    const struct dc_tally_groups groups = {{all, is_failing(o) ? failing : 0}};
+
+    if (reserved[0] && (is_pooled || strcmp(reserved, place) == 0)) {
+        dc_tally_put(tally, o->claim.uid, reserved, &groups);
+        return;
+    }
     DC_AUTO(dc_view_close) struct dc_view quiet = dc_quiet_view(view);
-    const char *driver = dc_json_text_or_empty(s->volume, "spec.csi.driver");
-    const struct dc_tally_groups groups = {
-        {dc_tally_group(is_pooled ? "pool" : "node", "", driver)}};
     struct dc_attach_slots slots = {0};
 
     if (is_pooled)
@@ -63,11 +79,14 @@ void dc_observe_slots(const struct dc_view *view, struct dc_observation *s)
     else
         slots = dc_count_attach_slots(&quiet, driver, place);
 
-    const size_t ours =
-        DC_MAX((size_t)dc_tally_count(tally, groups.id[0], place), slots.used_by_us);
+    const size_t ours = DC_MAX((size_t)dc_tally_count(tally, all, place), slots.used_by_us);
+    /* One of them still counts, so that the last slot stays free. */
+    const size_t excused =
+        ours > 0 ? DC_MIN((size_t)dc_tally_count(tally, failing, place), ours - 1) : 0;
 
-    o->attachment.is_queued = !has_slot && !dc_plan_grants_slot(&o->claim, slots.limit, ours,
-                                                                slots.used - slots.used_by_us);
+    o->attachment.is_queued =
+        !has_slot && !dc_plan_grants_slot(&o->claim, slots.limit, ours - excused,
+                                          slots.used - slots.used_by_us + excused);
     if (!o->attachment.is_queued)
         dc_tally_put(tally, o->claim.uid, place, &groups);
 }
