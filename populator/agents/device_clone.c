@@ -50,6 +50,11 @@ const json_t *dc_device_clone_find(struct dc_view *view, const json_t *claim)
     return restored ? restored : find_object(view, DC_KUBE_PVC, claim, "");
 }
 
+const json_t *dc_device_snapshot_find(struct dc_view *view, const json_t *claim)
+{
+    return find_object(view, DC_KUBE_SNAPSHOT, claim, BY_SNAPSHOT);
+}
+
 static const char *get_driver(const struct dc_device_clone_spec *spec)
 {
     return dc_json_text_or_empty(spec->volume, "spec.csi.driver");
@@ -113,8 +118,7 @@ static enum dc_device_clone_step check_pending(const struct dc_device_clone_spec
                                                const json_t *clone)
 {
     const unsigned failures = dc_count_problems(spec->view, clone, "ProvisioningFailed");
-    const json_t *snapshot =
-        find_object(spec->view, DC_KUBE_SNAPSHOT, spec->claim, BY_SNAPSHOT);
+    const json_t *snapshot = dc_device_snapshot_find(spec->view, spec->claim);
 
     if (dc_json_text_is(clone, "spec.dataSource.kind", "VolumeSnapshot") ||
         !choose_snapshot_class(spec))
@@ -243,8 +247,7 @@ void dc_device_clone_advance(const struct dc_device_clone_spec *spec, struct dc_
 {
     const json_t *clone = dc_device_clone_find(spec->view, spec->claim);
     const json_t *volume = dc_new_volume_find(spec->view, clone);
-    const json_t *snapshot =
-        find_object(spec->view, DC_KUBE_SNAPSHOT, spec->claim, BY_SNAPSHOT);
+    const json_t *snapshot = dc_device_snapshot_find(spec->view, spec->claim);
 
     if (volume)
         dc_new_volume_bind(clone, volume, out);

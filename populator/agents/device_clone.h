@@ -42,6 +42,8 @@ void dc_device_clone_advance(const struct dc_device_clone_spec *spec, struct dc_
 
 /* The clone of this claim, however far it is; NULL: there is none. */
 const json_t *dc_device_clone_find(struct dc_view *view, const json_t *claim);
+/* The snapshot that was taken in place of a clone, or NULL. */
+const json_t *dc_device_snapshot_find(struct dc_view *view, const json_t *claim);
 /* The name of the claim that the pod has to mount. */
 const char *dc_device_clone_choose(const struct dc_device_clone_spec *spec,
                                    char name[DC_DEVICE_CLONE_NAME_SIZE]);

@@ -5,6 +5,7 @@
 #include "base/num.h"
 #include "claims/agent_checks.h"
 #include "claims/bundle_secrets.h"
+#include "claims/device_snapshots.h"
 #include "claims/fills.h"
 #include "claims/front_binding.h"
 #include "claims/front_classes.h"
@@ -242,12 +243,15 @@ static void measure_claims(void *context)
 
 static const enum dc_kube_kind kinds[] = {DC_KUBE_IMPORT, DC_KUBE_CLONE, DC_KUBE_UPLOAD};
 static const struct dc_reconciler *const reconcilers[] = {
-    &dc_witness_reconciler,       &dc_used_spare_reconciler,    &dc_claim_reconciler,
-    &dc_proxy_reconciler,         &dc_upload_reconciler,        &dc_population_reconciler,
-    &dc_import_reconciler,        &dc_agent_check_reconciler,   &dc_front_reconciler,
-    &dc_bundle_reconciler,        &dc_guard_reconciler,         &dc_release_reconciler,
-    &dc_import_health_reconciler, &dc_upload_health_reconciler, &dc_released_volume_reconciler,
-    &dc_wrong_group_reconciler,   &dc_front_binding_reconciler};
+    &dc_witness_reconciler,         &dc_used_spare_reconciler,
+    &dc_claim_reconciler,           &dc_proxy_reconciler,
+    &dc_upload_reconciler,          &dc_population_reconciler,
+    &dc_import_reconciler,          &dc_agent_check_reconciler,
+    &dc_front_reconciler,           &dc_bundle_reconciler,
+    &dc_guard_reconciler,           &dc_release_reconciler,
+    &dc_import_health_reconciler,   &dc_upload_health_reconciler,
+    &dc_released_volume_reconciler, &dc_device_snapshot_reconciler,
+    &dc_wrong_group_reconciler,     &dc_front_binding_reconciler};
 
 const struct dc_controller dc_claims_controller = {
     .name = "claims",

@@ -308,6 +308,19 @@ static void overtake_failing_imports(void)
     await_filled(create_claim("three", create_import("other", URL "2"), IN_A), URL "2");
 }
 
+static void clean_up_failed_device_snapshot(void)
+{
+    allow_worker_pods();
+    sim_create("{kind: StorageClass, metadata: {name: thick}, provisioner: " SIM_DRIVER
+               ", parameters: {clones: 'false', snapshots: 'false'}}");
+    await_filled(
+        create_claim("data", create_import("image", URL), BLOCK ", storageClassName: thick"),
+        URL);
+    await_filled(create_claim("disk", create_clone("copy", OF_DATA ", strategy: copy"), BLOCK),
+                 URL);
+    sim_await(sim_count(DC_KUBE_PV, NULL) == 2 && sim_count(DC_KUBE_SNAPSHOT, NULL) == 0);
+}
+
 /* --- The scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -342,6 +355,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(read_in_tree_disk, with_pods, 3), .certificates = true},
     {SCENARIO(read_device_through_snapshot, with_pods, 4), .certificates = true},
     {SCENARIO(overtake_failing_imports, with_agents, 3)},
+    {SCENARIO(clean_up_failed_device_snapshot, with_pods, 3), .certificates = true},
 };
 
 SIM_MAIN(scenarios)
