@@ -2,6 +2,7 @@
 /* snapshots/snapshot_limit.c - finds a volume at its snapshot limit, and evicts a snapshot of it. */
 #include "snapshots/snapshot_limit.h"
 
+#include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/volume_snapshots.h"
@@ -76,6 +77,9 @@ static bool is_being_deleted(struct dc_view *v, const json_t *content)
                                  "WorkloadSnapshot"),
                     "uid");
 
+    /* The snapshots that Decant takes for clones and exports are temporary. */
+    if (dc_json_text_is(content, "spec.volumeSnapshotRef.namespace", v->config->volumes_ns))
+        return true;
     return dc_json_is_deleting(content) || dc_json_is_deleting(snapshot) ||
            (owner && !dc_view_by_uid(v, DC_KUBE_WORKLOADSNAPSHOT, owner));
 }
