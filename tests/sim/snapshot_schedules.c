@@ -378,6 +378,9 @@ void schedule_evicts_one_at_a_time(void)
     sim_start_controller(NULL);
     await_failure(schedule, 4);
     expect_members(schedule, "2 3 4");
+    /* That eviction has not helped, so there is no second one. */
+    await_failure(schedule, 5);
+    assert_non_null(find_member(schedule, 2));
     sim_delete(schedule);
 }
 

@@ -2,6 +2,8 @@
 /* snapshots/snapshot_limit.c - finds a volume at its snapshot limit, and evicts a snapshot of it. */
 #include "snapshots/snapshot_limit.h"
 
+#include <string.h>
+
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/traits.h"
@@ -125,6 +127,16 @@ static void evict_snapshot(const json_t *schedule, const struct dc_ws_taken *vic
                          dc_evidence(DC_USER_ORDER, schedule));
 }
 
+/* Under an account-wide limit, each run would cost a good snapshot. The names sort by time. */
+static bool was_eviction_futile(const struct dc_ws_limit_check *c, const json_t *record)
+{
+    for (size_t i = 0; i < c->n_taken; i++)
+        if (c->taken[i].succeeded &&
+            strcmp(c->taken[i].name, dc_json_text_or_empty(record, "neededBy")) >= 0)
+            return false;
+    return dc_json_str(record, "snapshotName") != NULL;
+}
+
 bool dc_ws_make_room(struct dc_view *v, const struct dc_ws_limit_check *check,
                      struct dc_outcome *out)
 {
@@ -143,7 +155,7 @@ bool dc_ws_make_room(struct dc_view *v, const struct dc_ws_limit_check *check,
             evict_snapshot(check->schedule, victim, &full, out);
         return true;
     }
-    if (!victim && !pending) {
+    if ((!victim && !pending) || was_eviction_futile(check, record)) {
         dc_add_event(out, DC_KUBE_WARNING, "SnapshotLimitReached",
                      "PVC %s has reached its limit of %u snapshots, and this schedule may "
                      "delete none of them. "
