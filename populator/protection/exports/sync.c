@@ -76,7 +76,8 @@ bool dc_ex_sync_is_due(const struct dc_ex_syncing *s)
     dc_autojson json_t *occasion = describe_occasion(s);
     const int64_t left_s = y->due_s - dc_ex_now(s->view);
 
-    if (!s->owns_url && json_array_size(dc_json_at(s->export, "status.snapshots")) == 0)
+    if (!s->owns_url && !s->is_refused &&
+        json_array_size(dc_json_at(s->export, "status.snapshots")) == 0)
         return false;
     return !json_equal(occasion, y->answered) || (y->has_spared && s->may_delete) ||
            left_s <= 0 ||
