@@ -61,6 +61,12 @@ static const struct dc_controller controller = {.name = "frame",
 
 static const json_t *create_source(const char *name)
 {
+    /* This role lets the controller create and delete any PVC. */
+    if (!sim_get(SIM_ROLEBINDING, NS, "restores"))
+        sim_create("{kind: RoleBinding, metadata: {namespace: " NS
+                   ", name: restores}, roleRef: {apiGroup: rbac.authorization.k8s.io, "
+                   "kind: ClusterRole, name: decant-restores}, subjects: [{kind: "
+                   "ServiceAccount, namespace: decant-system, name: decant-controller}]}");
     return sim_create("{kind: DataSource, metadata: {namespace: " NS
                       ", name: %s}, spec: {source: {pvc: {name: disk}}}}",
                       name);
