@@ -230,6 +230,8 @@ static void leave_unreachable_agent(void)
     const json_t *import = expect_replacement(cut_off_agent, 15 * SIM_MINUTE);
 
     sim_require_if_calm(counts_problems("agent_unreachable", 1));
+    /* After a crash, a PVC waits until the silent agent confirms that its volume is unused (I20). */
+    sim_allow_faults(false);
     for (int i = 0; i < 2; i++) {
         const json_t *later = create_claim(sim_text("later-%d", i), import, "");
 
