@@ -20,7 +20,7 @@ static const json_t *get_terms(const json_t *volume)
 
 static bool identifies_node(const char *label)
 {
-    static const char *const names[] = {"hostname", "node", "nodename", "nodeid"};
+    static const char *const names[] = {"host", "hostname", "node", "nodename", "nodeid"};
     const char *slash = strrchr(label, '/');
 
     return dc_texts_have(names, DC_LEN(names), slash ? slash + 1 : label);
