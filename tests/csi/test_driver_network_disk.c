@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -119,7 +120,7 @@ static void lose_snapshots_and_unfinished_restores(void **state)
     assert_int_equal(snap_create(&d, "snapshot", volume, snapshot), OK);
     d.parameter = (struct dc_kv){"restoreMs", "1"};
     assert_int_equal(clone_create(&d, "finished", snapshot, 0, 0, finished), OK);
-    usleep(2000);
+    nanosleep(&(struct timespec){.tv_nsec = 2000000}, NULL);
     d.parameter.value = LONG_MS;
     assert_int_equal(clone_create(&d, "restored", snapshot, 0, 0, restored), OK);
     assert_int_equal(driver_attach(&d, restored, "here", block), ABORTED);

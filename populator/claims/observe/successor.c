@@ -52,6 +52,7 @@ static enum dc_successor get_state(const json_t *theirs)
     /* After any other error, a retry could succeed just before our detach takes the disk away. */
     const char *error = dc_json_text_or_empty(theirs, "status.attachError.message");
 
+    /* Not our text: external-attacher records the gRPC status of the driver. */
     return strstr(error, "code = AlreadyExists") || strstr(error, "code = FailedPrecondition")
                ? DC_SUCCESSOR_FAILING
                : DC_SUCCESSOR_PENDING;

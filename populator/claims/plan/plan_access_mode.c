@@ -31,7 +31,7 @@ bool plan_test_access_mode(const struct dc_observed *o, struct dc_action *a)
                 "testing whether PV %s can be attached as ReadOnlyMany", o->hidden.volume_name);
     if (!o->volume.read_only)
         return plan_detach(o, a) || plan_do(a, DC_ACT_SET_ACCESS_MODE);
-    /* external-attacher records the driver's gRPC status as text. */
+    /* Not our text: external-attacher records the gRPC status of the driver. */
     if (strstr(o->attachment.error, "code = InvalidArgument")) {
         report_unsupported(o, a);
         return plan_do(a, DC_ACT_RECORD_FAILED);

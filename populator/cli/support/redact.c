@@ -30,8 +30,8 @@ static const char *const patterns[] = {
     "([?])([^ \"=]+=[^ \"]*)",
     "(proxy=\"?)([^ \"/]+)@",
     "(authorization\\\\?\"?[:=] ?|cookie\\\\?\"?[:=] ?|bearer )(.+)",
-    "(password|passwd|token|secret|signature|credential|[-_]key|accesskey|secretkey|apikey)(="
-    "\"[^\"]*\"|=[^ \"]+)",
+    "(password|passwd|token|secret|signature|credential)(=\"[^\"]*\"|=[^ \"]+)",
+    "([-_]key|accesskey|secretkey|apikey)(=\"[^\"]*\"|=[^ \"]+)",
     /* JSON Web Tokens, and the keys of encrypted backups. */
     "()(eyJ[a-z0-9_-]{8,}[.][a-z0-9_.-]+|AGE-SECRET-KEY-[a-z0-9]+)",
     /* What a hook has printed, and errors that quote its command. */

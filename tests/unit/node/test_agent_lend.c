@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/num.h"
@@ -163,7 +164,7 @@ static void *run_slow_link(void *arg)
         if (n <= 0 || send(ends[1 - from].fd, bytes, (size_t)n, MSG_NOSIGNAL) != n)
             break;
         if (dc_clock_ms() < fast_ms)
-            usleep(100000);
+            nanosleep(&(struct timespec){.tv_nsec = 100000000}, NULL);
     }
     return NULL;
 }
