@@ -63,6 +63,8 @@ static void see_rest(const struct world *w, const struct objects *s, struct dc_o
                                                                   : nodes[s->v.node];
     o->agents.stranded = s->v.node == 1 && s->gone;
     o->agents.fill_node_gone = s->gone && s->p.node == 1;
+    /* Here a node that is gone writes nothing, so a volume that outlives it can be reused. */
+    o->writer.can_be_fenced = s->v.node == 0;
     o->agents.on_fill_node = s->p.node && !((s->gone || s->away) && s->p.node == 1);
 }
 
