@@ -103,11 +103,15 @@ static bool refused(struct dc_call *call, struct dc_err *err)
                       "%s: the registry sends uploads to another host, which requires "
                       "credentials (401); push to the registry's external URL",
                       r->name);
+    else if ((status == 401 || status == 403) && !r->login->user)
+        (void)dc_with_problem(
+            err, CREDENTIALS,
+            dc_fail(err, DC_DENIED, 0, "%s: the registry denies access (%d)", r->name, status));
     else if (status == 401 || status == 403)
-        (void)dc_fail(err, DC_DENIED, 0, "%s: the registry denies access (%d); %s", r->name,
-                      status,
-                      r->login->user ? "check user name, password and the permission to push"
-                                     : "give a user name and password");
+        (void)dc_fail(err, DC_DENIED, 0,
+                      "%s: the registry denies access (%d); check user name, password and the "
+                      "permission to push",
+                      r->name, status);
     else if (status == 408 || status == 429 || status >= 500)
         (void)dc_fail(err, DC_REMOTE, 0, "%s: the registry answers %d", r->name, status);
     else if (status == 404 || status == 416)
