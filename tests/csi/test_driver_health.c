@@ -23,7 +23,7 @@
 #include "proto/pluginregistration.pb-c.h"
 
 /* google.golang.org/grpc/codes */
-enum { OK = 0, INVALID = 3, NOT_FOUND = 5, ABORTED = 10, DATA_LOSS = 15 };
+enum { OK = 0, INVALID = 3, NOT_FOUND = 5, PRECONDITION = 9, ABORTED = 10, DATA_LOSS = 15 };
 
 #define SIZE (16 * DC_MIB)
 #define XFS  (300 * DC_MIB)
@@ -153,7 +153,6 @@ static void clear_loop(const char *target)
 
     assert_int_equal(stat(target, &st), 0);
     (void)snprintf(device, sizeof device, "/dev/loop%u", minor(st.st_rdev));
-    assert_int_equal(umount(target), 0);
     int fd = open(device, O_RDONLY | O_CLOEXEC);
     assert_true(fd >= 0);
     assert_int_equal(ioctl(fd, LOOP_CLR_FD), 0);
@@ -168,10 +167,44 @@ static void test_device_gone(void **state)
     bench_open(&b, SIZE);
     use(&b, block);
     clear_loop(b.target);
+    assert_int_equal(umount(b.target), 0);
     condition_is(&b, "loop device");
     /* The same calls again put it right. */
     use(&b, block);
     condition_is(&b, NULL);
+    bench_close(&b);
+}
+
+static void test_unpublish_after_device_gone(void **state)
+{
+    struct bench b;
+
+    (void)state;
+    bench_open(&b, SIZE);
+    use(&b, block);
+    clear_loop(b.target);
+    driver_crash(&b.d);
+    assert_int_equal(driver_unpublish(&b.d, b.id, b.target), OK);
+    assert_int_equal(access(b.target, F_OK), -1);
+    bench_close(&b);
+}
+
+static void test_target_of_another_volume_stays(void **state)
+{
+    char other[DRIVER_ID];
+    struct bench b;
+    int status;
+
+    (void)state;
+    bench_open(&b, SIZE);
+    use(&b, block);
+    assert_int_equal(driver_create(&b.d, "other", SIZE, other), OK);
+    assert_int_equal(driver_stage(&b.d, other, b.stage, block), OK);
+    assert_int_equal(driver_publish(&b.d, other, b.stage, b.target, block), PRECONDITION);
+    assert_int_equal(driver_unpublish(&b.d, other, b.target), PRECONDITION);
+    assert_int_equal(driver_stats(&b.d, b.id, b.target, &status), SIZE);
+    assert_int_equal(driver_unstage(&b.d, other, b.stage), OK);
+    assert_int_equal(driver_delete(&b.d, other), OK);
     bench_close(&b);
 }
 
@@ -437,11 +470,18 @@ static void test_kubelet_refuses(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_healthy),       cmocka_unit_test(test_image_cut_short),
-        cmocka_unit_test(test_image_missing), cmocka_unit_test(test_device_gone),
-        cmocka_unit_test(test_mount_gone),    cmocka_unit_test(test_stopped_file_systems),
-        cmocka_unit_test(test_errors_met),    cmocka_unit_test(test_pages),
-        cmocka_unit_test(test_capacity),      cmocka_unit_test(test_kubelet_refuses),
+        cmocka_unit_test(test_healthy),
+        cmocka_unit_test(test_image_cut_short),
+        cmocka_unit_test(test_image_missing),
+        cmocka_unit_test(test_device_gone),
+        cmocka_unit_test(test_unpublish_after_device_gone),
+        cmocka_unit_test(test_target_of_another_volume_stays),
+        cmocka_unit_test(test_mount_gone),
+        cmocka_unit_test(test_stopped_file_systems),
+        cmocka_unit_test(test_errors_met),
+        cmocka_unit_test(test_pages),
+        cmocka_unit_test(test_capacity),
+        cmocka_unit_test(test_kubelet_refuses),
     };
 
     driver_require();

@@ -195,6 +195,8 @@ int dc_publish_volume(struct dc_store *store, const char *id, const char *stagin
     if (dc_session_drop_stale(&session, err) != 0 || check_targets(&session, &want, err) != 0)
         return -1;
     bool is_new = !dc_locations_at(&session.locations, target);
+    if (want.block && dc_session_check_path(&session, target, err) != 0)
+        return -1;
     if (is_new && (dc_locations_add(&session.locations, &want, err) != 0 ||
                    dc_session_save(&session, err) != 0))
         return -1;

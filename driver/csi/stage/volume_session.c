@@ -79,12 +79,16 @@ int dc_session_is_ours(struct dc_session *session, const char *path,
     if (dc_loop_device_find(session->image, false, &rw, &have_rw, err) != 0 ||
         dc_loop_device_find(session->image, true, &ro, &have_ro, err) != 0)
         return -1;
+    /* A mounted device node does not hold the device, so it stays when somebody detaches that. */
+    const bool trusts_record =
+        session->v.parameters.directory[0] || (info->is_block && dc_is_loop_device(dev));
+
     *ret = (have_rw && dev == rw.rdev) || (have_ro && dev == ro.rdev) ||
-           (session->v.parameters.directory[0] && dc_locations_at(&session->locations, path));
+           (trusts_record && dc_locations_at(&session->locations, path));
     return 0;
 }
 
-int dc_session_unmount(struct dc_session *session, const char *path, struct dc_err *err)
+int dc_session_check_path(struct dc_session *session, const char *path, struct dc_err *err)
 {
     struct dc_path_info info;
     bool ours;
@@ -97,6 +101,13 @@ int dc_session_unmount(struct dc_session *session, const char *path, struct dc_e
         return -1;
     if (!ours)
         return dc_fail(err, DC_PRECONDITION, 0, "%s is a mount point of something else", path);
+    return 0;
+}
+
+int dc_session_unmount(struct dc_session *session, const char *path, struct dc_err *err)
+{
+    if (dc_session_check_path(session, path, err) != 0)
+        return -1;
     return dc_unmount_path(path, err);
 }
 

@@ -34,6 +34,8 @@ int dc_session_save(struct dc_session *session, struct dc_err *err);
  */
 int dc_session_is_ours(struct dc_session *session, const char *path,
                        const struct dc_path_info *info, bool *ret, struct dc_err *err);
+/* Fails if something other than this volume is mounted at path. */
+int dc_session_check_path(struct dc_session *session, const char *path, struct dc_err *err);
 /* Unmount the volume from path. Another mount there is left alone, and an error. */
 int dc_session_unmount(struct dc_session *session, const char *path, struct dc_err *err);
 /* Forget targets that the volume is not at: a crash came between the record and the mount. */
