@@ -89,8 +89,10 @@ static bool has_backing_file(int number, const struct stat *image, bool readonly
            ((info.lo_flags & LO_FLAGS_READ_ONLY) != 0) == readonly;
 }
 
-/* The number of the first loop device that fn() likes, -1 when there is none. */
-static int find_number(bool (*fn)(int number, const void *arg), const void *arg)
+typedef bool device_test_fn(int number, const void *arg);
+
+/* The number of the first loop device that passes fn(), -1 when there is none. */
+static int find_number(device_test_fn *fn, const void *arg)
 {
     DC_AUTO(dc_dir_close_at) DIR *dir = opendir(LOOP_SYSFS);
 
@@ -106,6 +108,25 @@ static int find_number(bool (*fn)(int number, const void *arg), const void *arg)
     return -1;
 }
 
+/*
+ * Opens the device if it still passes fn(); otherwise *ret is -1. A device that nobody holds open can
+ * disappear at any time, and the kernel then gives its number to somebody else's file.
+ */
+static int hold_device(int number, device_test_fn *fn, const void *arg, int *ret,
+                       struct dc_err *err)
+{
+    const int fd = open_node(number, O_RDONLY);
+
+    if (fd < 0 && errno != ENXIO)
+        return dc_fail(err, DC_DEVICE, errno, "open /dev/loop%d", number);
+    *ret = fd;
+    if (fd >= 0 && !fn(number, arg)) {
+        (void)close(fd);
+        *ret = -1;
+    }
+    return 0;
+}
+
 struct image {
     struct stat st;
     bool readonly;
@@ -118,13 +139,20 @@ static bool backs_image(int number, const void *arg)
     return has_backing_file(number, &image->st, image->readonly);
 }
 
-static int number_of(int image_fd, bool readonly, int *ret, struct dc_err *err)
+/* *ret is -1 if the image has no device. Otherwise *ret_fd, which may be NULL, holds the device open. */
+static int find_device(int image_fd, bool readonly, int *ret, int *ret_fd, struct dc_err *err)
 {
     struct image image = {.readonly = readonly};
 
     if (fstat(image_fd, &image.st) != 0)
         return dc_fail(err, DC_DEVICE, errno, "stat of a volume's image");
     *ret = find_number(backs_image, &image);
+    if (*ret < 0 || !ret_fd)
+        return 0;
+    if (hold_device(*ret, backs_image, &image, ret_fd, err) != 0)
+        return -1;
+    if (*ret_fd < 0)
+        *ret = -1;
     return 0;
 }
 
@@ -133,7 +161,7 @@ int dc_loop_device_find(int image_fd, bool readonly, struct dc_loop_device *ret,
 {
     int number;
 
-    if (number_of(image_fd, readonly, &number, err) != 0)
+    if (find_device(image_fd, readonly, &number, NULL, err) != 0)
         return -1;
     if (number >= 0)
         describe_device(number, ret);
@@ -142,12 +170,11 @@ int dc_loop_device_find(int image_fd, bool readonly, struct dc_loop_device *ret,
 }
 
 /* A device that was told to go with its last user stays after all. */
-static int disable_autoclear(int number, struct dc_err *err)
+static int disable_autoclear(int number, int fd, struct dc_err *err)
 {
     struct loop_info64 info;
 
-    dc_autoclose int fd = open_node(number, O_RDONLY);
-    if (fd < 0 || ioctl(fd, LOOP_GET_STATUS64, &info) != 0)
+    if (ioctl(fd, LOOP_GET_STATUS64, &info) != 0)
         return dc_fail(err, DC_DEVICE, errno, "look at /dev/loop%d", number);
     if (!(info.lo_flags & LO_FLAGS_AUTOCLEAR))
         return 0;
@@ -185,11 +212,12 @@ static enum try_answer try_attach(int control, const struct loop_config *config,
 int dc_loop_device_attach(int image_fd, const char *label, bool readonly,
                           struct dc_loop_device *ret, struct dc_err *err)
 {
+    dc_autoclose int held = -1;
     int number;
 
-    if (number_of(image_fd, readonly, &number, err) != 0)
+    if (find_device(image_fd, readonly, &number, &held, err) != 0)
         return -1;
-    if (number >= 0 && disable_autoclear(number, err) != 0)
+    if (number >= 0 && disable_autoclear(number, held, err) != 0)
         return -1;
     if (number >= 0) {
         describe_device(number, ret);
@@ -218,13 +246,11 @@ int dc_loop_device_attach(int image_fd, const char *label, bool readonly,
     return 0;
 }
 
-/* The kernel takes a device down when its last user closes it; we are one until here. */
-static int detach_device(int number, struct dc_err *err)
+/* Closes held: the kernel takes a device down when its last user closes it. */
+static int detach_device(int number, int held, struct dc_err *err)
 {
-    dc_autoclose int fd = open_node(number, O_RDONLY);
+    dc_autoclose int fd = held;
 
-    if (fd < 0)
-        return dc_fail(err, DC_DEVICE, errno, "open /dev/loop%d", number);
     if (ioctl(fd, LOOP_CLR_FD) != 0 && errno != ENXIO)
         return dc_fail(err, errno == EBUSY ? DC_PRECONDITION : DC_DEVICE, errno,
                        "take down /dev/loop%d", number);
@@ -234,19 +260,19 @@ static int detach_device(int number, struct dc_err *err)
 int dc_loop_device_detach(int image_fd, bool readonly, struct dc_err *err)
 {
     const struct timespec wait = {.tv_nsec = DETACH_WAIT_NS};
-    int number;
+    int number, held = -1;
 
-    if (number_of(image_fd, readonly, &number, err) != 0)
+    if (find_device(image_fd, readonly, &number, &held, err) != 0)
         return -1;
     if (number < 0)
         return 0;
-    if (detach_device(number, err) != 0)
+    if (detach_device(number, held, err) != 0)
         return -1;
 
     for (int i = 0; i < DETACH_TRIES; i++) {
         int now;
 
-        if (number_of(image_fd, readonly, &now, err) != 0)
+        if (find_device(image_fd, readonly, &now, NULL, err) != 0)
             return -1;
         if (now < 0)
             return 0;
@@ -264,14 +290,12 @@ bool dc_is_loop_device(dev_t dev)
 
 int dc_loop_device_refresh(int image_fd, bool readonly, struct dc_err *err)
 {
+    dc_autoclose int held = -1;
     int number;
 
-    if (number_of(image_fd, readonly, &number, err) != 0)
+    if (find_device(image_fd, readonly, &number, &held, err) != 0)
         return -1;
-    if (number < 0)
-        return 0;
-    dc_autoclose int fd = open_node(number, O_RDONLY);
-    if (fd < 0 || ioctl(fd, LOOP_SET_CAPACITY) != 0)
+    if (number >= 0 && ioctl(held, LOOP_SET_CAPACITY) != 0)
         return dc_fail(err, DC_DEVICE, errno, "grow /dev/loop%d", number);
     return 0;
 }
@@ -293,8 +317,12 @@ static bool backing_deleted(int number, const void *arg)
 static bool clear_deleted(int number, const void *arg)
 {
     struct dc_err err = {0};
+    int held = -1;
 
-    if (backing_deleted(number, arg) && detach_device(number, &err) != 0)
+    if (!backing_deleted(number, arg))
+        return false;
+    if (hold_device(number, backing_deleted, arg, &held, &err) != 0 ||
+        (held >= 0 && detach_device(number, held, &err) != 0))
         dc_log_err(DC_LOG_WARN, "csi", "ignoring: loop device of a deleted image", &err, NULL);
     return false;
 }
