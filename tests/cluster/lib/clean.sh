@@ -60,15 +60,21 @@ loops_below()
     done
 }
 
-# Those on top of others come first, and some only end when these have.
+# Those on top of others come first, and some only end when these have. A device that ends may at once become another
+# cluster's, so the list is checked again while all are held open.
 no_loops()
-{
-    local device left
+(
+    local device left held='' fd
     left=$(loops_below)
+    [[ $left ]] || return 0
     for device in $left; do
-        losetup --detach "$device" 2>/dev/null || true
+        # shellcheck disable=SC2034 # it only has to stay open
+        if { exec {fd}<"$device"; } 2>/dev/null; then held+=" $device "; fi
     done
-    [[ -z $left ]]
-}
+    for device in $(loops_below); do
+        [[ $held != *" $device "* ]] || losetup --detach "$device" 2>/dev/null || true
+    done
+    return 1
+)
 
 detach_loops() { within 30 no_loops || die "these loop devices are still in use: $(loops_below | tr '\n' ' ')"; }
