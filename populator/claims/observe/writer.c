@@ -13,13 +13,14 @@
 static bool is_writer_lost(struct dc_view *view, const struct dc_observed *o, bool pod_has_run)
 {
     const json_t *node = dc_view_get(view, DC_KUBE_NODE, NULL, o->writer.node);
+    const bool is_on_node = strcmp(o->worker.node, o->writer.node) == 0;
 
     if (!dc_writer_is_pod(o->hidden.route.writer))
         return dc_node_gone(node);
     /* A kubelet that is down has confirmed nothing, so the pod was deleted by force. */
-    if (o->worker.state == DC_WORKER_NONE)
-        return dc_node_gone(node) || (pod_has_run && dc_node_down(node));
-    return dc_node_gone(node) && strcmp(o->worker.node, o->writer.node) == 0;
+    if (pod_has_run && !is_on_node)
+        return dc_node_gone(node) || dc_node_down(node);
+    return dc_node_gone(node) && (is_on_node || o->worker.state == DC_WORKER_NONE);
 }
 
 /* Kubernetes would attach a ReadWriteMany volume to a second node without waiting for the detach. */
