@@ -66,9 +66,12 @@ struct dc_worker_spec {
     const char *architecture; /* of that image's machines; NULL: of any */
     bool mounts_image;        /* kubelet does; else it is a container of the pod */
     const json_t *others;     /* further hidden claims that it fills, an array; NULL: none */
+    json_t *failed_nodes;     /* An object whose values are nodes to avoid, or NULL. */
 };
 /* The objects to create. DC_BAD_INPUT: the template has no container. */
 int dc_worker_make(const struct dc_worker_spec *spec, json_t **ret, struct dc_err *err);
+/* Asks the scheduler to prefer nodes other than spec->failed_nodes. False: no memory. */
+bool dc_worker_avoid_failed_nodes(json_t *pod, const struct dc_worker_spec *spec);
 /* Create that pod, which is stolen, on the nodes where it can have its volumes. */
 void dc_worker_create(const struct dc_view *view, json_t *pod, struct dc_outcome *out);
 /* It holds a key: dc_secret_wipe(). ca: as Secret decant-ca has it. DC_BAD_INPUT: it cannot sign. */

@@ -13,7 +13,8 @@
 #include "kube/object.h"
 #include "plan/shared_worker.h"
 
-#define REQUIRED "requiredDuringSchedulingIgnoredDuringExecution"
+#define REQUIRED  "requiredDuringSchedulingIgnoredDuringExecution"
+#define PREFERRED "preferredDuringSchedulingIgnoredDuringExecution"
 /* The label of a pod that has a user's device: the name of the user's PersistentVolume. */
 #define LABEL_DEVICE DC_PREFIX "device"
 
@@ -66,11 +67,21 @@ static bool has_drivers(struct dc_view *view, const struct demands *d, const jso
     return true;
 }
 
+static json_t *exclude_node(const char *name)
+{
+    return json_pack("{ss ss s[s]}", "key", "metadata.name", "operator", "NotIn", "values",
+                     name);
+}
+
+static json_t *get_node_affinity(json_t *spec)
+{
+    return dc_json_object_at(dc_json_object_at(spec, "affinity"), "nodeAffinity");
+}
+
 /* All below: false for no memory. Terms are alternatives, so each gets all of `fields`. */
 static bool avoid_nodes(json_t *spec, const json_t *fields)
 {
-    json_t *required = dc_json_object_at(
-        dc_json_object_at(dc_json_object_at(spec, "affinity"), "nodeAffinity"), REQUIRED);
+    json_t *required = dc_json_object_at(get_node_affinity(spec), REQUIRED);
     json_t *term, *field;
     size_t i, k;
 
@@ -81,6 +92,20 @@ static bool avoid_nodes(json_t *spec, const json_t *fields)
         json_array_foreach (fields, k, field)
             if (!dc_json_append(term, "matchFields", json_incref(field)))
                 return false;
+    return true;
+}
+
+bool dc_worker_avoid_failed_nodes(json_t *pod, const struct dc_worker_spec *spec)
+{
+    const char *key;
+    json_t *node;
+
+    json_object_foreach (spec->failed_nodes, key, node)
+        if (json_string_length(node) > 0 &&
+            !dc_json_append(get_node_affinity(json_object_get(pod, "spec")), PREFERRED,
+                            json_pack("{si s{s[o]}}", "weight", 100, "preference",
+                                      "matchFields", exclude_node(json_string_value(node)))))
+            return false;
     return true;
 }
 
@@ -126,9 +151,7 @@ static bool place_pod(struct dc_view *view, json_t *pod)
         if (!fits_all(&d, node) || !dc_placement_allows(spec, node))
             continue;
         if (!has_drivers(view, &d, node)) {
-            if (json_array_append_new(lacking, json_pack("{ss ss s[s]}", "key", "metadata.name",
-                                                         "operator", "NotIn", "values",
-                                                         dc_name(node))) != 0)
+            if (json_array_append_new(lacking, exclude_node(dc_name(node))) != 0)
                 return false;
         } else if (!best || dc_node_standing(node, spec) < dc_node_standing(best, spec)) {
             best = node;

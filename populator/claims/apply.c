@@ -290,8 +290,6 @@ static void delete_hidden_claim(struct dc_action_run *run)
 
     e->last.discards = a->discards;
     e->last.by_pod = a->by_pod;
-    if (a->replaces)
-        dc_entry_note_replacement(e, s->observed.hidden.uid, s->observed.hidden.node);
     (void)dc_text_set(&e->last.refused_by,
                       was_refused ? dc_json_text_or_empty(refused, "spec.storageClassName")
                                   : "");
@@ -515,6 +513,8 @@ void dc_apply_action(struct dc_action_run *run, const struct dc_action *a)
     struct dc_outcome *out = run->out;
 
     out->forget = a->kind == DC_ACT_FORGET;
+    if (a->failed_node)
+        dc_entry_note_replacement(run->entry, run->s->observed.hidden.uid, a->failed_node);
     if (dc_note_fallback(run->entry, run->s, a) && !actions[a->kind])
         dc_plan_again(run);
     if (!actions[a->kind]) {

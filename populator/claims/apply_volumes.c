@@ -299,6 +299,7 @@ static void describe_worker(const struct dc_action_run *run,
         .two_pods = s->observed.hidden.route.writer == DC_WRITER_TWO_WORKERS,
         .exports = s->worker != NULL,
         .others = run->entry->last.others,
+        .failed_nodes = run->entry->replaced,
     };
     if (!dc_source_node_pulls(spec))
         return;

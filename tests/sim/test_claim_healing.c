@@ -225,6 +225,27 @@ static void leave_node_without_source(void)
     replace_after(DC_REMOTE);
 }
 
+static void move_worker_without_source(void)
+{
+    allow_worker_pods();
+    replace_after(DC_REMOTE);
+}
+
+static void set_runtime_broken(const char *node, bool broken)
+{
+    sim_patch(sim_get(DC_KUBE_NODE, NULL, node),
+              "{metadata: {annotations: {" SIM_BROKEN_RUNTIME ": %s}}}",
+              broken ? "'true'" : "null");
+}
+
+static void move_worker_that_cannot_start(void)
+{
+    allow_worker_pods();
+    sim_run_for(SIM_MINUTE);
+    set_runtime_broken("node-1", true);
+    expect_replacement(NULL, 12 * SIM_MINUTE);
+}
+
 static void leave_unreachable_agent(void)
 {
     const json_t *import = expect_replacement(cut_off_agent, 15 * SIM_MINUTE);
@@ -269,6 +290,29 @@ static void leave_lost_worker(void)
 {
     allow_worker_pods();
     leave_lost_agent();
+}
+
+/* The pod is deleted by force, and its node is found dead only while the next pod starts. */
+static void leave_worker_lost_late(void)
+{
+    allow_worker_pods();
+    sim_source(URL)->fill_ms = 10 * SIM_MINUTE;
+    const json_t *claim = create_claim("disk", create_import("image", URL), "");
+
+    sim_await(is_filling(claim) && sim_running_fills() == 1);
+    const char *first = sim_text("%s", dc_json_str(hidden_claim_of(claim), "spec.volumeName"));
+
+    set_runtime_broken("node-2", true);
+    sim_patch(sim_get(DC_KUBE_NODE, NULL, "node-1"), "{spec: {unschedulable: true}}");
+    sim_each (pod, DC_KUBE_POD, HIDDEN)
+        sim_delete_by(pod, sim_yaml("{gracePeriodSeconds: 0}"));
+    sim_await(is_waiting_for(claim, "WorkerNotStarted"));
+    sim_delete(sim_get(DC_KUBE_NODE, NULL, "node-1"));
+    sim_run_for(SIM_MINUTE);
+    sim_source(URL)->fill_ms = SIM_SECOND;
+    set_runtime_broken("node-2", false);
+    await_filled(claim, URL);
+    assert_string_not_equal(dc_json_str(sim_latest(claim), "spec.volumeName"), first);
 }
 
 /* No pod has written yet, so there is nothing to run away from. */
@@ -334,9 +378,12 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(wait_for_users_without_alarm, with_agents, 1), .certificates = true},
     {SCENARIO(replace_missing_volume, with_agents, 1)},
     {SCENARIO(leave_node_without_source, with_agents, 1)},
+    {SCENARIO(move_worker_without_source, with_pods, 3), .certificates = true},
+    {SCENARIO(move_worker_that_cannot_start, with_pods, 3), .certificates = true},
     {SCENARIO(leave_unreachable_agent, with_checks, 1)},
     {SCENARIO(leave_lost_agent, with_agents, 5)},
     {SCENARIO(leave_lost_worker, with_pods, 5), .certificates = true},
+    {SCENARIO(leave_worker_lost_late, with_pods, 1), .certificates = true},
     {SCENARIO(keep_volume_on_unready_node, with_pods, 1), .certificates = true},
     {SCENARIO(report_broken_installation, with_agents, 1), .certificates = true},
 };

@@ -7,6 +7,8 @@
 #include "agents/nodes.h"
 #include "agents/worker.h"
 #include "base/text/text_list.h"
+#include "observe/fillers.h"
+#include "runtime/schedule/schedule.h"
 #include "runtime/sidecars.h"
 #include "runtime/storage/traits.h"
 
@@ -34,11 +36,12 @@ static bool can_be_fenced(const struct dc_observation *s)
 static struct dc_node_rank rank_by_failures(const void *arg, const json_t *node, bool has_agent)
 {
     const struct dc_observation *s = arg;
-    const bool has_failed = strcmp(dc_name(node), s->observed.hidden.node) == 0 ||
+    const bool has_failed = strcmp(dc_name(node), dc_get_writer_node(&s->observed)) == 0 ||
                             dc_entry_has_failed_on(s->entry, dc_name(node));
+    const bool can_write = has_agent || dc_writer_is_pod(s->observed.hidden.route.writer);
 
     return (struct dc_node_rank){
-        {has_failed || !has_agent || dc_node_standing(node, s->placement) != DC_NODE_USABLE}};
+        {has_failed || !can_write || dc_node_standing(node, s->placement) != DC_NODE_USABLE}};
 }
 
 static bool has_other_node(struct dc_view *view, const struct dc_observation *s)
@@ -48,6 +51,7 @@ static bool has_other_node(struct dc_view *view, const struct dc_observation *s)
                                         .class = s->class,
                                         .placement = s->placement,
                                         .bundle = s->bundle,
+                                        .agentless = dc_writer_is_pod(o->hidden.route.writer),
                                         .after = "",
                                         .rank = rank_by_failures,
                                         .arg = s};
@@ -79,10 +83,10 @@ static void observe_failures(struct dc_view *view, struct dc_observation *s)
     struct dc_obs_writer *w = &s->observed.writer;
 
     w->repeats = dc_fill_count_repeats(f);
-    w->replacements = (unsigned)json_object_size(s->entry->replaced);
     w->volume_missing = f->volume_missing;
     w->nothing_stored = is_nothing_stored(s);
-    w->unreachable = dc_agent_is_unreachable(view, w->node);
+    w->unreachable = s->observed.hidden.route.writer == DC_WRITER_AGENT &&
+                     dc_agent_is_unreachable(view, w->node);
     w->has_other_node = has_other_node(view, s);
 }
 
@@ -96,14 +100,16 @@ void dc_observe_writer(struct dc_view *view, struct dc_observation *s)
     w->lost =
         w->node[0] && o->hidden.volume_name[0] && is_writer_lost(view, o, recorded != NULL);
     w->can_be_fenced = w->lost && can_be_fenced(s);
-    if (o->hidden.route.writer == DC_WRITER_AGENT &&
-        (o->fill.state == DC_FILL_FAILED || o->fill.lost > 0))
+    w->replacements = (unsigned)json_object_size(s->entry->replaced);
+    w->given_up = json_object_get(s->entry->replaced, o->hidden.uid) != NULL;
+    if (o->fill.state == DC_FILL_FAILED || o->fill.lost > 0)
         observe_failures(view, s);
     if (!s->worker || !o->worker.current)
         return;
     const enum dc_worker_state state = dc_worker_state_of(s->worker);
     const json_t *container = dc_find_worker_status(s->worker);
 
+    w->pod_age_s = view->wall_ms / 1000 - dc_time_s(s->worker, "metadata.creationTimestamp");
     w->unrecorded = state == DC_WORKER_RUNS && strcmp(dc_text(recorded), o->worker.node) != 0;
     /* The pod garbage collector marks pods as failed, but only kubelet reports on containers. */
     w->exited = state == DC_WORKER_ENDED && dc_json_at(container, "state.terminated");

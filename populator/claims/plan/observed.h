@@ -191,14 +191,16 @@ struct dc_obs_writer {
     bool exited;        /* kubelet reports that the worker pod has ended. */
     bool lost;          /* It has left the cluster without confirming that it has stopped. */
     bool can_be_fenced; /* It is stopped by the detach that precedes the next attachment. */
+    int64_t pod_age_s;
+    unsigned replacements; /* Attempts of the PVC that were given up for failing. */
+    bool given_up;         /* This attempt is one of them. */
 
-    /* The rest is observed only while an agent's fill fails. */
-    unsigned repeats; /* Tries in a row that have failed in the same way without progress. */
-    unsigned replacements; /* Earlier attempts of the PVC that were replaced for that. */
-    bool volume_missing;   /* The CSI driver does not know the volume. */
-    bool nothing_stored;   /* No try has made a byte durable. */
-    bool unreachable;      /* The agent also fails the controller's regular checks. */
-    bool has_other_node;   /* A new attempt could run on a node that has not failed. */
+    /* The rest is observed only while the fill fails. */
+    unsigned repeats;    /* Tries in a row that have failed in the same way without progress. */
+    bool volume_missing; /* The CSI driver does not know the volume. */
+    bool nothing_stored; /* No try has made a byte durable. */
+    bool unreachable;    /* The agent also fails the controller's regular checks. */
+    bool has_other_node; /* A new attempt could run on a node that has not failed. */
 };
 
 struct dc_observed {

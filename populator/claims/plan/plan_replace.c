@@ -17,6 +17,8 @@
 /* With the back-off, these tries take about a minute and about ten minutes. */
 #define FEW_TRIES  8u
 #define MANY_TRIES 17u
+/* How long kubelet may try to mount the volume and start a worker pod. */
+#define START_S 600
 /* If so many new attempts have not helped, the cause is elsewhere. */
 #define REPLACEMENTS_MAX 3u
 
@@ -58,18 +60,51 @@ static const char *find_lasting_fault(const struct dc_observed *o)
     return w->repeats >= MANY_TRIES ? "every attempt fails" : NULL;
 }
 
-bool plan_replace_failing(const struct dc_observed *o, struct dc_action *a)
+/* With a static PV or a shared directory, a new attempt would get the same storage. */
+static bool can_replace(const struct dc_observed *o)
 {
     const struct dc_route *route = &o->hidden.route;
+
+    return o->writer.replacements < REPLACEMENTS_MAX && route->supply != DC_SUPPLY_STATIC &&
+           route->storage != DC_STORAGE_SHARED;
+}
+
+static bool replace_attempt(const struct dc_observed *o, const char *fault, const char *node,
+                            const char *message, struct dc_action *a)
+{
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "AttemptReplaced",
+                "starting over with another volume, because %s on node %s: %.400s", fault, node,
+                message);
+    a->failed_node = node;
+    return plan_discard(o, a);
+}
+
+bool plan_replace_failing(const struct dc_observed *o, struct dc_action *a)
+{
     const char *fault = find_lasting_fault(o);
 
-    /* With a static PV or a shared directory, a new attempt would get the same storage. */
-    if (!fault || o->writer.replacements >= REPLACEMENTS_MAX ||
-        route->supply == DC_SUPPLY_STATIC || route->storage == DC_STORAGE_SHARED)
+    /* The reason may have disappeared with the worker pod. */
+    if (o->writer.given_up) {
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_NONE, "AttemptReplaced",
+                    "starting over with another volume");
+        return plan_discard(o, a);
+    }
+    return fault && can_replace(o) &&
+           replace_attempt(o, fault, o->writer.node, o->fill.message, a);
+}
+
+/* The pod of a copy may be waiting for its source, which some drivers take hours to restore. */
+bool plan_replace_unstarted(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_worker *w = &o->worker;
+
+    if (!plan_same(w->reason, "WorkerNotStarted") || w->started || w->down ||
+        o->hidden.generation > 1 || o->copy_source.exists || !can_read_source_again(o) ||
+        !can_replace(o))
         return false;
-    plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "AttemptReplaced",
-                "starting over with another volume, because %s on node %s: %.400s", fault,
-                o->writer.node, o->fill.message);
-    a->replaces = true;
-    return plan_discard(o, a);
+    if (o->writer.pod_age_s < START_S) {
+        a->wait_ms = (uint64_t)(START_S - o->writer.pod_age_s) * 1000;
+        return false;
+    }
+    return replace_attempt(o, "the worker pod does not start", w->node, w->message, a);
 }

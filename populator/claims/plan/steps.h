@@ -78,8 +78,10 @@ bool plan_report_progress(const struct dc_observed *o, const char *node, struct 
 plan_step plan_replace_agents;
 /* Starts over with a new volume, because the writer of this one may still be running. */
 plan_step plan_leave_lost_writer;
-/* Starts over with a new volume if the agent's fill keeps failing without progress. */
+/* Starts over with a new volume if the fill keeps failing without progress. */
 plan_step plan_replace_failing;
+/* Starts over with a new volume if kubelet cannot start the first worker pod. */
+plan_step plan_replace_unstarted;
 /* Whether the volume of an unreachable agent may be discarded without its confirmation. */
 bool plan_can_abandon_agent(const struct dc_observed *o);
 /* Asks the scheduler for another node if the one that it selected has been deleted. */

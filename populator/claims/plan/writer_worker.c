@@ -109,6 +109,8 @@ static bool await_worker(const struct dc_observed *o, struct dc_action *a)
                     o->hidden.volume_name);
         return plan_drop_worker(o, a);
     }
+    if (plan_replace_unstarted(o, a))
+        return true;
     if (plan_set(w->reason))
         plan_report(
             a, DC_PHASE_Filling, DC_EVENT_WARNING, w->reason,
@@ -229,7 +231,7 @@ static bool checkpoint_due(const struct dc_observed *o, struct dc_action *a)
 bool plan_write_by_worker(const struct dc_observed *o, struct dc_action *a)
 {
     if (restart_to_replay_journal(o, a) || plan_copy_spoilt(o, a) || plan_await_sender(o, a) ||
-        run_worker(o, a))
+        plan_replace_failing(o, a) || run_worker(o, a))
         return true;
     if (o->fill.state == DC_FILL_RUNNING) {
         if (!plan_report_progress(o, o->worker.node, a) || plan_end_export(o, a))

@@ -45,6 +45,8 @@ extern const struct sim_neighbour sim_workloads;
 extern const struct sim_neighbour sim_scheduler;
 /* Runs the pods that have a node and bound claims, and ends those that are deleted. */
 extern const struct sim_neighbour sim_kubelet;
+/* The annotation of a Node on which no container starts. */
+#define SIM_BROKEN_RUNTIME "sim/broken-runtime"
 /* Makes a VirtualMachine's DataVolumes, again when they are deleted, and its instance and pod while it is to run. */
 extern const struct sim_neighbour sim_virt_controller;
 

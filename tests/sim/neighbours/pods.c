@@ -299,12 +299,29 @@ static bool are_claims_bound(const json_t *pod)
     return true;
 }
 
+static int64_t score_node(const json_t *node, const json_t *pod)
+{
+    const json_t
+        *preferred = dc_json_at(
+            pod, "spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution"),
+        *term;
+    int64_t score = 0;
+    size_t i;
+
+    json_array_foreach (preferred, i, term)
+        if (meets_terms(node, sim_keep(json_pack("{s[O]}", "nodeSelectorTerms",
+                                                 json_object_get(term, "preference")))))
+            score += dc_json_int(term, "weight");
+    return score;
+}
+
 static void schedule_pod(const json_t *pod)
 {
-    const json_t *node = sim_next(DC_KUBE_NODE, NULL, NULL);
+    const json_t *node = NULL;
 
-    while (node && !can_take(node, pod))
-        node = sim_next(DC_KUBE_NODE, NULL, node);
+    sim_each (other, DC_KUBE_NODE, NULL)
+        if ((!node || score_node(other, pod) > score_node(node, pod)) && can_take(other, pod))
+            node = other;
     for (size_t i = 0; node && i < json_array_size(dc_json_at(pod, "spec.volumes")); i++) {
         const json_t *claim = sim_get(DC_KUBE_PVC, sim_namespace(pod), get_claim_name(pod, i));
 
@@ -369,6 +386,21 @@ static void start_pod(const json_t *pod)
     sim_patch_status(pod, "%s", sim_dump(status));
 }
 
+static void try_pod(const json_t *pod)
+{
+    const json_t *node = sim_get(DC_KUBE_NODE, NULL, dc_json_str(pod, "spec.nodeName"));
+    const json_t *container = json_array_get(dc_json_at(pod, "spec.containers"), 0);
+
+    if (!dc_json_annotation(node, SIM_BROKEN_RUNTIME))
+        start_pod(pod);
+    else if (!dc_json_at(pod, "status.containerStatuses"))
+        sim_patch_status(
+            pod,
+            "{containerStatuses: [{name: '%s', ready: false, restartCount: 0, state: {waiting: "
+            "{reason: CreateContainerError, message: disk full}}}]}",
+            dc_json_str(container, "name"));
+}
+
 static void run_pods(void)
 {
     sim_each (pod, DC_KUBE_POD, NULL) {
@@ -376,7 +408,7 @@ static void run_pods(void)
             sim_delete_by(pod, sim_yaml("{gracePeriodSeconds: 0}"));
         else if (dc_json_str(pod, "spec.nodeName") && !dc_json_is_deleting(pod) &&
                  dc_json_text_is(pod, "status.phase", "Pending") && are_claims_bound(pod))
-            start_pod(pod);
+            try_pod(pod);
     }
 }
 

@@ -32,6 +32,16 @@ static void at_silent(struct dc_observed *o)
     o->writer.unreachable = o->writer.has_other_node = true;
 }
 
+static void at_unstarted(struct dc_observed *o)
+{
+    at_worker(o);
+    o->worker.state = DC_WORKER_WAITS;
+    o->worker.started = false;
+    o->worker.reason = "WorkerNotStarted";
+    o->worker.message = "MountVolume.MountDevice failed";
+    o->writer.pod_age_s = 600;
+}
+
 #define CASES(X)                                                                               \
     X(source, failing, DELETE_HIDDEN_CLAIM, Pending, "AttemptReplaced", )                      \
     X(source_early, failing, RECORD_FILL, Filling, "SourceUnreachable", o->writer.repeats = 7) \
@@ -74,7 +84,20 @@ static void at_silent(struct dc_observed *o)
     X(silent_upload, silent, REST, Filling, "AgentUnreachable",                                \
       o->claim.source_kind = "Upload")                                                         \
     X(silent_one_time_link, silent, REST, Filling, "AgentUnreachable",                         \
-      o->source.single_request = true)
+      o->source.single_request = true)                                                         \
+    X(pod, unstarted, DELETE_WORKER, Pending, "AttemptReplaced", )                             \
+    X(pod_gone, unstarted, DELETE_HIDDEN_CLAIM, Pending, "AttemptReplaced",                    \
+      o->worker.state = DC_WORKER_NONE;                                                        \
+      o->writer.given_up = true)                                                               \
+    X(pod_early, unstarted, REST, Filling, "WorkerNotStarted", o->writer.pod_age_s = 599)      \
+    X(pod_has_run, unstarted, REST, Filling, "WorkerNotStarted", o->worker.started = true)     \
+    X(pod_node_down, unstarted, REST, Filling, "WorkerNotStarted", o->worker.down = true)      \
+    X(pod_resumes, unstarted, REST, Filling, "WorkerNotStarted", o->hidden.generation = 2)     \
+    X(pod_copies, unstarted, REST, Filling, "WorkerNotStarted", o->copy_source.exists = true)  \
+    X(pod_one_time_link, unstarted, REST, Filling, "WorkerNotStarted",                         \
+      o->source.single_request = true)                                                         \
+    X(pod_replaced_enough, unstarted, REST, Filling, "WorkerNotStarted",                       \
+      o->writer.replacements = 3)
 
 CASES(PLAN_CHANGE)
 
