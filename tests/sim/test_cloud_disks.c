@@ -321,6 +321,19 @@ static void clean_up_failed_device_snapshot(void)
     sim_await(sim_count(DC_KUBE_PV, NULL) == 2 && sim_count(DC_KUBE_SNAPSHOT, NULL) == 0);
 }
 
+/* KubeVirt replaces its temporary pod as soon as the PVC is bound. */
+static void keep_attachment_between_pods(void)
+{
+    const json_t *claim = populate_for_pod();
+
+    sim_delete(sim_get(DC_KUBE_POD, "app", "user"));
+    sim_run_for(5 * SIM_SECOND);
+    sim_require_if_calm(attacher_state.detaches == 0);
+    create_user("elsewhere", claim, "node-2");
+    sim_within(5 * SIM_SECOND, attacher_state.detaches == 1);
+    await_filled(claim, URL);
+}
+
 /* --- The scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -356,6 +369,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(read_device_through_snapshot, with_pods, 4), .certificates = true},
     {SCENARIO(overtake_failing_imports, with_agents, 3)},
     {SCENARIO(clean_up_failed_device_snapshot, with_pods, 3), .certificates = true},
+    {SCENARIO(keep_attachment_between_pods, with_agents, 3), .certificates = true},
 };
 
 SIM_MAIN(scenarios)

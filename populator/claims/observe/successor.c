@@ -61,6 +61,7 @@ static enum dc_successor get_state(const json_t *theirs)
 void dc_observe_successor(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
 {
     struct dc_obs_attachment *t = &s->observed.attachment;
+    const struct dc_obs_claim *u = &s->observed.claim;
     const bool is_rebound = strcmp(s->observed.volume.claim_uid, e->uid) == 0;
 
     if (!t->exists || !(is_rebound || s->observed.hidden.populated[0]) ||
@@ -70,6 +71,8 @@ void dc_observe_successor(struct dc_view *view, struct dc_entry *e, struct dc_ob
         e->offered_ms = view->now_ms;
     t->offered_ms = e->offered_ms;
     t->pod_is_due = is_pod_due(view, s);
+    t->may_be_taken = t->pod_is_due || (!u->deleting && u->exists &&
+                                        !dc_pod_of_claim(view, u->ns, u->name, false));
     t->successor = get_state(dc_json_find(dc_foreign_attachments(view, dc_name(s->volume)),
                                           "spec.nodeName", t->node));
 }

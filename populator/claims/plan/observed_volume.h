@@ -56,9 +56,10 @@ enum dc_successor {
 struct dc_obs_attachment {
     bool needed; /* by the volume's driver, before a node can use the volume */
     bool later;  /* ... but not before somebody sends what the volume is to be filled with */
-    bool awaits_copy; /* It succeeds only when the driver's restore or clone is complete. */
-    bool is_queued;   /* Other fills hold all the attach slots that Decant may use. */
-    bool pod_is_due;  /* A pod of the PVC is on that node, or is about to be bound to it. */
+    bool awaits_copy;  /* It succeeds only when the driver's restore or clone is complete. */
+    bool is_queued;    /* Other fills hold all the attach slots that Decant may use. */
+    bool may_be_taken; /* A pod of the PVC may still come to that node. */
+    bool pod_is_due;   /* A pod of the PVC is on that node, or is about to be bound to it. */
     enum dc_successor successor;
     uint64_t offered_ms; /* Since when the volume has belonged to the PVC. */
     bool exists, deleting, attached;

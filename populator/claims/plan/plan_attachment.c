@@ -85,7 +85,8 @@ static bool hand_over(const struct dc_observed *o, struct dc_action *a)
         return plan_do(a, DC_ACT_HAND_OVER_ATTACHMENT);
     if (t->successor == DC_SUCCESSOR_PENDING)
         return plan_do(a, DC_ACT_REST);
-    return t->pod_is_due && plan_must_wait(o, t->offered_ms, TAKEOVER_MS, a);
+    /* KubeVirt replaces its pod at this point, and our detach would race with the next attach. */
+    return t->may_be_taken && plan_must_wait(o, t->offered_ms, TAKEOVER_MS, a);
 }
 
 bool plan_detach(const struct dc_observed *o, struct dc_action *a)

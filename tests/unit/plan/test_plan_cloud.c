@@ -5,8 +5,9 @@
 #define EMPTY_ZONE (o->agents.zone_is_empty = true, o->agents.fit_node = "")
 #define NO_DEVICE \
     (o->fill.refused_by = "csi.example", o->attachment.needed = o->worker.possible = true)
-#define POD_DUE \
-    (o->attachment.exists = o->attachment.pod_is_due = true, o->attachment.offered_ms = AT_MS)
+#define POD_DUE                                                                           \
+    (o->attachment.exists = o->attachment.pod_is_due = o->attachment.may_be_taken = true, \
+     o->attachment.offered_ms = AT_MS)
 #define UNTESTED (o->class.read_only = DC_READ_ONLY_UNTESTED, o->hidden.populated = "none")
 #define NODE_LOST                    \
     (o->agents.on_fill_node = false, \
