@@ -300,7 +300,8 @@ static void observe_agents(struct dc_view *view, const struct dc_entry *e,
         .placement = s->placement,
         .bundle = s->bundle,
         .after = e->probe.state == DC_PROBE_FAILED ? dc_text(e->probe.node) : ""};
-    const json_t *other = s->copied;
+    /* The trial attachment of a finished copy does not need the source. */
+    const json_t *other = s->observed.hidden.populated[0] ? NULL : s->copied;
     const struct dc_obs_attachment *t = &s->observed.attachment;
     bool attaches = t->needed && !t->later;
     const bool retired = s->is_retired && !dc_writer_is_pod(s->observed.hidden.route.writer);
