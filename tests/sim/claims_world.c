@@ -126,8 +126,9 @@ static void attach_volume(const json_t *attachment)
     const char *name = dc_json_str(attachment, "spec.source.persistentVolumeName");
     const json_t *volume = sim_get(DC_KUBE_PV, NULL, name);
 
-    if (attacher_state.refuses_read_only &&
-        sim_contains(dc_json_at(volume, "spec.accessModes"), "ReadOnlyMany")) {
+    if (attacher_state.refuses_all ||
+        (attacher_state.refuses_read_only &&
+         sim_contains(dc_json_at(volume, "spec.accessModes"), "ReadOnlyMany"))) {
         if (!dc_json_at(attachment, "status.attachError"))
             sim_patch_status(attachment, "{attachError: {message: 'rpc error: code = "
                                          "InvalidArgument desc = unsupported'}}");

@@ -36,7 +36,7 @@ void await_filled(const json_t *claim, const char *content);
 extern const struct sim_neighbour attacher;
 extern struct attacher_state {
     unsigned detaches;
-    bool refuses_read_only;
+    bool refuses_read_only, refuses_all;
 } attacher_state;
 /* I1, I3 and I4, after each change. The agent checks I2. */
 void check_invariants(const struct sim_change *change);

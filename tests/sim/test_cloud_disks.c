@@ -329,9 +329,36 @@ static void keep_attachment_between_pods(void)
     sim_delete(sim_get(DC_KUBE_POD, "app", "user"));
     sim_run_for(5 * SIM_SECOND);
     sim_require_if_calm(attacher_state.detaches == 0);
-    create_user("elsewhere", claim, "node-2");
+    sim_create("{kind: Pod, metadata: {namespace: app, name: next}, spec: {nodeName: node-2, "
+               "containers: [{name: main, image: app}], volumes: [{name: data, "
+               "persistentVolumeClaim: {claimName: disk}}]}}");
     sim_within(5 * SIM_SECOND, attacher_state.detaches == 1);
     await_filled(claim, URL);
+}
+
+static void check_read_only_copy_in_other_zone(void)
+{
+    create_zones("");
+    await_filled(create_claim("data", create_import("image", URL), IN_A), URL);
+    await_filled(create_claim("disk", create_clone("copy", OF_DATA ", strategy: copy"),
+                              "storageClassName: zone-b, " READ_ONLY),
+                 URL);
+}
+
+static void overtake_failing_attachments(void)
+{
+    const json_t *import = create_import("image", URL);
+
+    give_nodes_four_slots();
+    create_zones("");
+    attacher_state.refuses_all = true;
+    const json_t *one = create_claim("one", import, IN_A),
+                 *two = create_claim("two", import, IN_A);
+
+    sim_await(is_waiting_for(one, "AttachFailed") && is_waiting_for(two, "AttachFailed"));
+    const json_t *three = create_claim("three", import, IN_A);
+
+    sim_await(is_waiting_for(three, "AttachFailed"));
 }
 
 /* --- The scenarios --- */
@@ -370,6 +397,8 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(overtake_failing_imports, with_agents, 3)},
     {SCENARIO(clean_up_failed_device_snapshot, with_pods, 3), .certificates = true},
     {SCENARIO(keep_attachment_between_pods, with_agents, 3), .certificates = true},
+    {SCENARIO(check_read_only_copy_in_other_zone, with_pods, 3), .certificates = true},
+    {SCENARIO(overtake_failing_attachments, with_agents, 3)},
 };
 
 SIM_MAIN(scenarios)

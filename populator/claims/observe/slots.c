@@ -44,6 +44,7 @@ static const char *count_pool(struct dc_view *view, const json_t *volume, const 
 static bool is_failing(const struct dc_observed *o)
 {
     return o->idle >= FAILED_TRIES || o->secrets.state == DC_SECRETS_MISSING ||
+           (o->attachment.exists && o->attachment.error[0]) ||
            (o->worker.state == DC_WORKER_WAITS && o->worker.reason[0]);
 }
 
