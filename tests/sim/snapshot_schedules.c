@@ -381,6 +381,16 @@ void schedule_evicts_one_at_a_time(void)
     /* That eviction has not helped, so there is no second one. */
     await_failure(schedule, 5);
     assert_non_null(find_member(schedule, 2));
+
+    /* It has helped after all if somebody else's snapshot took the place. */
+    set_driver_limit(3);
+    const json_t *manual =
+        sim_create("{kind: VolumeSnapshot, metadata: {namespace: " NS
+                   ", name: manual}, spec: {source: {persistentVolumeClaimName: data}}}");
+
+    (void)await_member(schedule, 6);
+    assert_null(find_member(schedule, 2));
+    sim_delete(manual);
     sim_delete(schedule);
 }
 

@@ -4,7 +4,9 @@
 
 #include <string.h>
 
+#include "base/time/retention.h"
 #include "runtime/process/runtime.h"
+#include "runtime/schedule/schedule.h"
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/volume_snapshots.h"
@@ -127,12 +129,23 @@ static void evict_snapshot(const json_t *schedule, const struct dc_ws_taken *vic
                          dc_evidence(DC_USER_ORDER, schedule));
 }
 
-/* Under an account-wide limit, each run would cost a good snapshot. The names sort by time. */
-static bool was_eviction_futile(const struct dc_ws_limit_check *c, const json_t *record)
+/*
+ * Under an account-wide limit, each run would cost a good snapshot. An eviction has helped if
+ * anybody has taken a snapshot of the volume since. The names sort by time.
+ */
+static bool was_eviction_futile(const struct dc_ws_limit_check *c,
+                                const struct full_volume *full, const json_t *record)
 {
-    for (size_t i = 0; i < c->n_taken; i++)
-        if (c->taken[i].succeeded &&
-            strcmp(c->taken[i].name, dc_json_text_or_empty(record, "neededBy")) >= 0)
+    const char *needed_by = dc_json_text_or_empty(record, "neededBy");
+    const json_t *content;
+    size_t i;
+
+    for (i = 0; i < c->n_taken; i++)
+        if (c->taken[i].succeeded && strcmp(c->taken[i].name, needed_by) >= 0)
+            return false;
+    json_array_foreach (full->contents, i, content)
+        if (dc_json_str(content, "status.snapshotHandle") &&
+            dc_time_s(content, "metadata.creationTimestamp") >= dc_retention_time_of(needed_by))
             return false;
     return dc_json_str(record, "snapshotName") != NULL;
 }
@@ -155,7 +168,7 @@ bool dc_ws_make_room(struct dc_view *v, const struct dc_ws_limit_check *check,
             evict_snapshot(check->schedule, victim, &full, out);
         return true;
     }
-    if ((!victim && !pending) || was_eviction_futile(check, record)) {
+    if ((!victim && !pending) || was_eviction_futile(check, &full, record)) {
         dc_add_event(out, DC_KUBE_WARNING, "SnapshotLimitReached",
                      "PVC %s has reached its limit of %u snapshots, and this schedule may "
                      "delete none of them. "
