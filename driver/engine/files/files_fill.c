@@ -291,7 +291,7 @@ static enum files_state download_files(struct dc_files_fill *f, struct dc_err *e
         download_get_point(f->download, &f->staging.point);
         return start_next_layer(f);
     }
-    if (f->listing.lister->version[0]) {
+    if (lister_verifies_version(f->listing.lister)) {
         f->saved = download_get_counts(f->download);
         start_task(f, staging_publish);
         return FILES_PUBLISH;

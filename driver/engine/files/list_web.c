@@ -64,6 +64,7 @@ static int add_file(struct web_lister *w, struct dc_err *err)
         return -1;
     if (w->l.access.checksum)
         e.digest = w->l.access.checksum;
+    w->l.lacks_digests = !e.digest[0];
     dc_stage_close(&dc_steal(w->source)->st);
     w->l.ended = true;
     return file_list_add(w->l.list, &e, err);

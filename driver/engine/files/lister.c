@@ -179,6 +179,12 @@ int lister_open_file(struct lister *l, const struct file_entry *e,
     if (dc_source_http_open(l->access.loop, &a.spec, options, l->access.waker, ret, err) != 0)
         return -1;
     /* Servers behind a redirect have ETags of their own; the digest says whether it is the file. */
-    (*ret)->other_tag = l->version[0] ? DC_OTHER_TAG_CHECKED : DC_OTHER_TAG_REFUSED;
+    (*ret)->other_tag =
+        lister_verifies_version(l) ? DC_OTHER_TAG_CHECKED : DC_OTHER_TAG_REFUSED;
     return 0;
+}
+
+bool lister_verifies_version(const struct lister *l)
+{
+    return l->version[0] && !l->lacks_digests;
 }

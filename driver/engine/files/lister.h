@@ -66,9 +66,9 @@ struct lister {
     struct lister_access access;
     struct file_list *list;
     bool ended;
-    struct dc_err err; /* of what is no page: why it has failed */
-    char version
-        [DC_OCI_DIGEST]; /* of all files; "": each has its own, and may change at any time */
+    struct dc_err err;           /* of what is no page: why it has failed */
+    char version[DC_OCI_DIGEST]; /* Of all files together, or "" if each has its own. */
+    bool lacks_digests; /* There is a version, but the files cannot be verified against it. */
     const char *const *headers; /* for pages and files */
     const char *waits;          /* what step() waits for */
     const char *index;          /* the content of the list's FILE_INDEX */
@@ -114,3 +114,6 @@ struct lister *lister_new(size_t size, const struct lister_ops *ops,
 int lister_ask(struct lister *l, char *url, struct dc_err *err);
 /* Whether text is so many hexadecimal digits in lower case. */
 bool lister_is_hex(const char *text, size_t digits);
+
+/* Whether a file that changes during the download would fail its checksum. */
+bool lister_verifies_version(const struct lister *l);
