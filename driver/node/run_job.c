@@ -330,6 +330,8 @@ static bool park_job(struct job_run *r, struct dc_job **ret, struct dc_err *err)
     }
     r->job->parks = false;
     r->job->record.reach = (struct dc_csi_reach){0};
+    /* The next upload has to erase what this one wrote. */
+    r->req->msg->volume->reads_as_zeros = r->req->msg->volume->tail_is_exempt = false;
     return dc_table_park_next(r->agent->table, r->job, r->req, ret);
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/crypto/digest.h"
 #include "base/time/clock.h"
 #include "confine/confine.h"
 #include "decant/agent.h"
@@ -42,7 +43,8 @@ static enum dc_err_kind start(struct agent_fixture *f, int64_t generation, enum 
     struct dc_err err = {0};
     struct fill_request r;
 
-    fill_request(&r, "fill-1", generation, false, "");
+    fill_request(&r, "fill-1", generation, f->plugin.device != NULL, "");
+    r.msg.volume->reads_as_zeros = r.msg.volume->tail_is_exempt = f->plugin.device != NULL;
     r.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_UPLOAD;
     r.source.upload = &upload;
     upload.upload = text(UPLOAD);
@@ -232,6 +234,39 @@ static void refused_at_once(void **state)
     agent_teardown(&f);
 }
 
+/* The volume is new only for the first upload. */
+static void rejected_bytes_are_erased(void **state)
+{
+    static const char zeros[SIZE];
+    char checksum[80] = "sha256:";
+    struct agent_fixture f;
+    struct t_device device;
+    struct dc_err err = {0};
+    struct put end;
+
+    (void)state;
+    if (!t_device_open(&device, 2 << 20, 512))
+        skip();
+    assert_int_equal(dc_sha256_hex(zeros, SIZE, checksum + strlen(checksum), &err), 0);
+    set_up(&f);
+    f.plugin.device = device.path;
+    assert_int_equal(start(&f, 1, WAITS, checksum), DC_OK);
+    wait_phase(&f, "fill-1", DECANT__V1ALPHA1__FILL_PHASE__WRITING);
+    first(&f);
+    put_rest(&f, &end);
+    expect_corrupt(&end);
+
+    memset(image, 0, SIZE);
+    first(&f);
+    put_rest(&f, &end);
+    decant__v1alpha1__upload_state__free_unpacked(end.state, NULL);
+    expect_end(&f, "fill-1", NULL);
+    assert_int_equal(call_release(&f, "fill-1"), DC_OK);
+    assert_true(t_same(device.path, zeros, SIZE, device.bytes));
+    agent_teardown(&f);
+    t_device_close(&device);
+}
+
 /* --- Without a volume --- */
 
 /* What the fill's status says of its upload; wait for it. */
@@ -397,11 +432,17 @@ static int confine(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(in_any_order),           cmocka_unit_test(not_at_first),
-        cmocka_unit_test(not_of_others),          cmocka_unit_test(refused_at_once),
-        cmocka_unit_test(stopped_meanwhile),      cmocka_unit_test(volume_comes_later),
-        cmocka_unit_test(volume_goes_meanwhile),  cmocka_unit_test(volume_is_wanted_again),
-        cmocka_unit_test(later_only_for_uploads), cmocka_unit_test(stopped_between_fills),
+        cmocka_unit_test(in_any_order),
+        cmocka_unit_test(not_at_first),
+        cmocka_unit_test(not_of_others),
+        cmocka_unit_test(refused_at_once),
+        cmocka_unit_test(stopped_meanwhile),
+        cmocka_unit_test(volume_comes_later),
+        cmocka_unit_test(volume_goes_meanwhile),
+        cmocka_unit_test(volume_is_wanted_again),
+        cmocka_unit_test(later_only_for_uploads),
+        cmocka_unit_test(stopped_between_fills),
+        cmocka_unit_test(rejected_bytes_are_erased),
     };
 
     const struct CMUnitTest confined[] = {
