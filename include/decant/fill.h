@@ -96,6 +96,7 @@ struct dc_fill_spec {
      * DEVICE: space beyond the image is zeroed only up to this offset, a multiple of 4096, and
      * holes are zeroed without being read first. Unlike keep_tail, this promises nothing about
      * the rest of the device, so downloads can be shared. 0: up to the end of the device.
+     * Ignored with preallocate.
      */
     uint64_t zero_limit;
 };

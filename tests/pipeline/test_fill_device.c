@@ -158,6 +158,13 @@ static void the_tail_is_zeroed_in_pieces_unless_it_is_known_to_be(void **state)
     assert_int_equal(t.progress.durable, d.bytes);
     assert_int_equal(pread(d.fd, &last, 1, (off_t)d.bytes - 1), 1);
     assert_int_equal(last, 0xa5);
+
+    /* Only a write allocates the space. */
+    spec.preallocate = true;
+    spec.zero_limit = DC_MIB;
+    t_fill_run(&t, &spec, DC_OK);
+    assert_int_equal(pread(d.fd, &last, 1, (off_t)d.bytes - 1), 1);
+    assert_int_equal(last, 0);
     t_server_stop(s);
     t_device_close(&d);
 }

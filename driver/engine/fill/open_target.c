@@ -50,10 +50,10 @@ static int target_open(struct dc_fill *f, bool keep)
         if (open_here_or_by_parent(f, keep) != 0)
             return -1;
         f->out.limit = f->out.target.size;
-        f->out.target.reads_zero = spec->reads_as_zeros && !keep;
+        f->out.target.reads_zero = spec->reads_as_zeros && !keep && !spec->preallocate;
         f->request.spec.reads_as_zeros = false; /* a fill that starts over opens it again */
         f->out.tail_end = spec->keep_tail ? 0 : f->out.target.size;
-        if (spec->zero_limit > 0) {
+        if (spec->zero_limit > 0 && !spec->preallocate) {
             f->out.tail_end = DC_MIN(f->out.tail_end, spec->zero_limit);
             f->out.target.zeroes_blindly = true;
         }
