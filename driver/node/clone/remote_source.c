@@ -49,7 +49,7 @@ struct dc_remote_source {
     char validator[256];
     struct dc_push_source *push_source;
     pthread_t thread;
-    _Atomic bool over; /* the engine has ended */
+    _Atomic uint64_t ended_ns; /* When the engine ended, or 0 while it runs. */
     struct dc_monitor monitor;
     struct read_call ahead[AHEAD];
 };
@@ -109,14 +109,23 @@ static void start_call(struct dc_remote_source *r, struct read_call *c, const ui
         on_call_done(c, &err);
 }
 
-/* Under the lock. Waits briefly for a call to end, and cancels them all if the fill is cancelled. */
+/* After the engine has ended, calls get some time to finish in order. */
+static bool are_calls_unwanted(struct dc_remote_source *r)
+{
+    const uint64_t ended_ns = atomic_load(&r->ended_ns);
+
+    return (ended_ns > 0 && dc_clock_ns() - ended_ns > AWAY_NS) ||
+           dc_job_cancelled(r->agent->table, r->job);
+}
+
+/* Under the lock. Waits briefly for a call to end, and cancels them all if they are unwanted. */
 static void await_calls(struct dc_remote_source *r)
 {
     if (dc_monitor_wait_until(&r->monitor, dc_clock_ns() + AGAIN_NS))
         return;
     dc_monitor_unlock(&r->monitor);
     for (struct read_call *c = r->ahead; c < r->ahead + AHEAD; c++)
-        if (c->rpc && dc_job_cancelled(r->agent->table, r->job))
+        if (c->rpc && are_calls_unwanted(r))
             dc_rpc_async_cancel(c->rpc);
     dc_monitor_lock(&r->monitor);
 }
@@ -152,7 +161,8 @@ static bool given_up(struct dc_remote_source *r)
 
     if (r->push_source)
         dc_push_source_get_state(r->push_source, &s);
-    return s.closed || atomic_load(&r->over) || dc_job_cancelled(r->agent->table, r->job);
+    return s.closed || atomic_load(&r->ended_ns) > 0 ||
+           dc_job_cancelled(r->agent->table, r->job);
 }
 
 /* Until it is attached there, and through a short absence of that agent. NULL: failed. */
@@ -293,7 +303,7 @@ static void *run_reader(void *arg)
     do {
         dc_push_source_wait_ready(r->push_source, READY_MS);
         dc_push_source_get_state(r->push_source, &s);
-        if (s.closed || atomic_load(&r->over))
+        if (s.closed || atomic_load(&r->ended_ns) > 0)
             break;
         if (s.ended)
             sleep_ns(IDLE_NS);
@@ -377,7 +387,7 @@ int dc_remote_source_begin(struct dc_remote_source *r, struct dc_push_source **r
 
     if (dc_push_source_new(&start, &r->push_source, err) != 0)
         return -1;
-    atomic_store(&r->over, false);
+    atomic_store(&r->ended_ns, 0);
     int rc = pthread_create(&r->thread, NULL, run_reader, r);
     if (rc != 0) {
         dc_push_source_free(dc_steal(r->push_source));
@@ -389,7 +399,7 @@ int dc_remote_source_begin(struct dc_remote_source *r, struct dc_push_source **r
 
 void dc_remote_source_end(struct dc_remote_source *r)
 {
-    atomic_store(&r->over, true);
+    atomic_store(&r->ended_ns, dc_clock_ns());
     pthread_join(r->thread, NULL);
     dc_push_source_free(dc_steal(r->push_source));
 }
