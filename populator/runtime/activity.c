@@ -54,11 +54,13 @@ static const char *const faults[] = {"AgentLost",
                                      "WorkerUnreachable",
                                      "WorkerUnschedulable"};
 
-/* The same for schedules and CDI's kinds, but only in the condition Stalled. */
-static const char *const stalled_faults[] = {
-    "DrillFailed",  "DrillOverdue",    "Error",    "ImagePullFailed",
-    "ImportFailed", "LockNotExtended", "NoDigest", "Outdated",
-    "Overdue",      "PollFailed",      "Stalled"};
+/*
+ * The same for schedules and CDI's kinds, but only in the condition Stalled. A DataVolume has one
+ * reason for typos and outages, so it is left to its PVC to be stuck.
+ */
+static const char *const stalled_faults[] = {"DrillFailed",     "DrillOverdue", "ImportFailed",
+                                             "LockNotExtended", "NoDigest",     "Outdated",
+                                             "Overdue",         "PollFailed",   "Stalled"};
 
 static const char *const claim_waits[] = {
     "CloneNotGranted",      "CloneSourceInUse", "CloneSourceNotBound",  "CloneSourceNotFound",

@@ -46,7 +46,7 @@ static void sorts_objects(void **state)
         {"Pending", "Stalled", "InvalidDestination", LONG_AGO, "waiting"},
         {"Scheduled", "Stalled", "Overdue", LONG_AGO, "stuck"},
         {"", "Stalled", "PollFailed", LONG_AGO, "stuck"},
-        {"ImportInProgress", "Stalled", "Error", LONG_AGO, "stuck"},
+        {"ImportInProgress", "Stalled", "Error", LONG_AGO, "waiting"},
         {"Failed", "Stalled", "Error", LONG_AGO, "waiting"},
         {"ImportInProgress", "Bound", "Pending", LONG_AGO, "progressing"},
         {"UploadReady", "Bound", "Pending", LONG_AGO, "waiting"},
