@@ -513,6 +513,9 @@ void dc_apply_action(struct dc_action_run *run, const struct dc_action *a)
     struct dc_outcome *out = run->out;
 
     out->forget = a->kind == DC_ACT_FORGET;
+    if (a->gives_up)
+        (void)snprintf(run->entry->given_up, sizeof run->entry->given_up, "%s",
+                       run->s->observed.hidden.uid);
     if (a->failed_node)
         dc_entry_note_replacement(run->entry, run->s->observed.hidden.uid, a->failed_node);
     if (dc_note_fallback(run->entry, run->s, a) && !actions[a->kind])

@@ -101,7 +101,7 @@ void dc_observe_writer(struct dc_view *view, struct dc_observation *s)
         w->node[0] && o->hidden.volume_name[0] && is_writer_lost(view, o, recorded != NULL);
     w->can_be_fenced = w->lost && can_be_fenced(s);
     w->replacements = (unsigned)json_object_size(s->entry->replaced);
-    w->given_up = json_object_get(s->entry->replaced, o->hidden.uid) != NULL;
+    w->given_up = o->hidden.exists && strcmp(s->entry->given_up, o->hidden.uid) == 0;
     if (o->fill.state == DC_FILL_FAILED || o->fill.lost > 0)
         observe_failures(view, s);
     if (!s->worker || !o->worker.current)

@@ -193,7 +193,7 @@ struct dc_obs_writer {
     bool can_be_fenced; /* It is stopped by the detach that precedes the next attachment. */
     int64_t pod_age_s;
     unsigned replacements; /* Attempts of the PVC that were given up for failing. */
-    bool given_up;         /* This attempt is one of them. */
+    bool given_up;         /* An earlier action has given up this attempt. */
 
     /* The rest is observed only while the fill fails. */
     unsigned repeats;    /* Tries in a row that have failed in the same way without progress. */

@@ -118,7 +118,8 @@ struct dc_action {
         unused; /* RELEASE_HIDDEN_CLAIM, DROP_FINALIZER: and Kubernetes' own, which is for pods: none has it */
     bool
         discards; /* DELETE_HIDDEN_CLAIM: something went wrong and the hidden claim will be made again */
-    bool rejects; /* DELETE_HIDDEN_CLAIM: no volume could be made for the node of our choice */
+    bool rejects;  /* DELETE_HIDDEN_CLAIM: no volume could be made for the node of our choice */
+    bool gives_up; /* The attempt must not continue, even if the reason passes. */
     const char *failed_node; /* The attempt is given up for failing on this node, or NULL. */
     bool by_pod; /* DELETE_HIDDEN_CLAIM: the next one is for a pod, as agents cannot fill it */
     enum dc_strategy strategy; /* CREATE_HIDDEN_CLAIM of a Clone */

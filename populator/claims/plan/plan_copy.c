@@ -251,5 +251,6 @@ bool plan_copy_spoilt(const struct dc_observed *o, struct dc_action *a)
                 "PVC %s in namespace %s is used by %s, and the copy is not complete; starting "
                 "over when no pod uses it",
                 s->name, s->ns, s->user);
+    a->gives_up = true;
     return plan_discard(o, a);
 }

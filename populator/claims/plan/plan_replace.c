@@ -75,6 +75,7 @@ static bool replace_attempt(const struct dc_observed *o, const char *fault, cons
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "AttemptReplaced",
                 "starting over with another volume, because %s on node %s: %.400s", fault, node,
                 message);
+    a->gives_up = true;
     a->failed_node = node;
     return plan_discard(o, a);
 }
@@ -83,9 +84,9 @@ bool plan_replace_failing(const struct dc_observed *o, struct dc_action *a)
 {
     const char *fault = find_lasting_fault(o);
 
-    /* The reason may have disappeared with the worker pod. */
+    /* The reason may have passed while the writer was being stopped. */
     if (o->writer.given_up) {
-        plan_report(a, DC_PHASE_Pending, DC_EVENT_NONE, "AttemptReplaced",
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_NONE, "StartingOver",
                     "starting over with another volume");
         return plan_discard(o, a);
     }

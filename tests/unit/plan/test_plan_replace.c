@@ -86,7 +86,7 @@ static void at_unstarted(struct dc_observed *o)
     X(silent_one_time_link, silent, REST, Filling, "AgentUnreachable",                         \
       o->source.single_request = true)                                                         \
     X(pod, unstarted, DELETE_WORKER, Pending, "AttemptReplaced", )                             \
-    X(pod_gone, unstarted, DELETE_HIDDEN_CLAIM, Pending, "AttemptReplaced",                    \
+    X(pod_gone, unstarted, DELETE_HIDDEN_CLAIM, Pending, "StartingOver",                       \
       o->worker.state = DC_WORKER_NONE;                                                        \
       o->writer.given_up = true)                                                               \
     X(pod_early, unstarted, REST, Filling, "WorkerNotStarted", o->writer.pod_age_s = 599)      \
