@@ -70,7 +70,9 @@ void dc_observe_history(struct dc_claims *c, struct dc_view *view, struct dc_obs
     const struct dc_testimony t =
         dc_ask_witnesses(c, view, format_key(view, s, key), writer.pod);
 
-    if (!s->volume)
+    /* A volume that is being provisioned again may turn out to be the user's. */
+    if (!s->volume && (o->hidden.route.supply != DC_SUPPLY_PROVISIONED || spare ||
+                       o->hidden.phase != DC_HIDDEN_CLAIM_PENDING))
         return;
     s->handover = t.handover;
     o->volume.history = t.history;

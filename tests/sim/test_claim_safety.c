@@ -6,6 +6,7 @@
 #include "claims/controller.h"
 #include "rpc/fill_error.h"
 #include "sim/claims_world.h"
+#include "sim/etcd.h"
 
 #define OF_DATA "source: {kind: PersistentVolumeClaim, name: data}"
 /* The name of a DataVolume's Clone: it takes its source only while nothing can write to that. */
@@ -85,6 +86,55 @@ static void discard_spoilt_snapshot(void)
     sim_set_content(data, "v2");
     await_filled(one, "v2");
     await_filled(other, "v2");
+}
+
+/* The writer has left again by the time that the worker pod is gone. */
+static void discard_spoilt_copy(void)
+{
+    const json_t *data = create_data();
+
+    allow_worker_pods();
+    sim_each (class, DC_KUBE_SNAPSHOTCLASS, NULL)
+        sim_delete(class);
+    const json_t *claim =
+        create_claim("disk", create_clone("copy", OF_DATA ", strategy: copy"), "");
+
+    sim_await(sim_running_fills() == 1);
+    const json_t *first = hidden_claim_of(claim), *worker = sim_next(DC_KUBE_POD, HIDDEN, NULL);
+
+    sim_set_finalizer(worker, "example.org/slow", true);
+    const json_t *writer = start_pod(create_user("writer", data, NULL));
+
+    sim_await(dc_json_is_deleting(sim_latest(worker)));
+    remove_pod(writer);
+    sim_run_for(SIM_SECOND);
+    sim_set_finalizer(worker, "example.org/slow", false);
+    await_filled(claim, "v1");
+    /* In other runs, the copy may end before the controller sees the writer. */
+    sim_require_if_calm(!sim_equal(sim_latest(claim), first, "spec.volumeName"));
+}
+
+/* The provisioner is asked again after the restore, and may return the user's storage. */
+static void await_volume_after_etcd_restore(void)
+{
+    sim_pause(&sim_provisioner, true);
+    const json_t *import = create_import("image", URL),
+                 *claim = create_claim("disk", import, "");
+
+    sim_await(hidden_claim_of(claim));
+    const json_t *first = hidden_claim_of(claim);
+
+    sim_save_etcd();
+    sim_pause(&sim_provisioner, false);
+    await_filled(claim, URL);
+    sim_stop_controller();
+    sim_pause(&sim_provisioner, true);
+    sim_restore_etcd();
+    sim_patch(import, "{spec: {http: {url: '" URL "2'}}}");
+    sim_start_controller(NULL);
+    sim_await(is_waiting_for(claim, "VolumeMayBeUsed"));
+    sim_pause(&sim_provisioner, false);
+    sim_await(is_bound(first));
 }
 
 /* The plain Clone's snapshot is of a disk in use, and ready only when the writer has left. */
@@ -497,6 +547,8 @@ static const struct sim_neighbour *const neighbours[] = {
 static const struct sim_scenario scenarios[] = {
     {SCENARIO(tell_readers_from_writers, with_agents, 1)},
     {SCENARIO(discard_spoilt_snapshot, with_agents, 1)},
+    {SCENARIO(discard_spoilt_copy, with_pods, 1), .certificates = true},
+    {SCENARIO(await_volume_after_etcd_restore, with_agents, 1)},
     {SCENARIO(keep_snapshots_apart, with_agents, 5)},
     {SCENARIO(replay_journal_in_pod, with_pods, 5), .certificates = true},
     {SCENARIO(replay_journal_without_group, with_pods, 1), .certificates = true},

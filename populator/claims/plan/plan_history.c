@@ -68,6 +68,21 @@ static bool ask_user(const struct dc_observed *o, struct dc_action *a)
                                                  : plan_do(a, DC_ACT_REST);
 }
 
+/* If the temporary PVC went first, the PV would arrive released, and be deleted. */
+static bool await_volume(const struct dc_observed *o, struct dc_action *a)
+{
+    if (o->hidden.deleting || !plan_same(o->claim.retry, o->hidden.retry)) {
+        plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
+                    "starting over with another volume");
+        return plan_start_over(o, a);
+    }
+    plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "VolumeMayBeUsed",
+                "waiting for the provisioner, whose volume may contain data from before etcd "
+                "was restored. To give up that data, run: kubectl decant retry %s -n %s",
+                o->claim.name, o->claim.ns);
+    return plan_do(a, DC_ACT_REST);
+}
+
 bool plan_recover(const struct dc_observed *o, struct dc_action *a)
 {
     const enum dc_history history = o->volume.history;
@@ -77,6 +92,8 @@ bool plan_recover(const struct dc_observed *o, struct dc_action *a)
     if ((history != DC_HISTORY_GIVEN_TO_CLAIM && history != DC_HISTORY_MAYBE_USED) ||
         o->hidden.route.supply == DC_SUPPLY_SPARE)
         return false;
+    if (history == DC_HISTORY_MAYBE_USED && !o->volume.exists)
+        return await_volume(o, a);
     if (o->hidden.phase != DC_HIDDEN_CLAIM_BOUND) {
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_NONE, "Provisioning",
                     "waiting for the provisioned PV to be bound");

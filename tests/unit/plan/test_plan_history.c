@@ -51,6 +51,15 @@
       SPARE; o->volume.claim_uid = "spare")                                                   \
     X(of_another, populated, RECLAIM_RETAIN, Pending, "VolumeKept", HISTORY(GIVEN_TO_OTHER);  \
       PRIVATE)                                                                                \
+    X(doubt_awaits_volume, pending, REST, Provisioning, "VolumeMayBeUsed",                    \
+      HISTORY(MAYBE_USED);                                                                    \
+      o->source.generation = 2)                                                               \
+    X(doubt_not_awaited, pending, DELETE_HIDDEN_CLAIM, Pending, "StartingOver",               \
+      HISTORY(MAYBE_USED);                                                                    \
+      o->claim.retry = "2")                                                                   \
+    X(doubt_deleted_early, pending, RELEASE_HIDDEN_CLAIM, Pending, "StartingOver",            \
+      HISTORY(MAYBE_USED);                                                                    \
+      o->hidden.deleting = true)                                                              \
     X(doubt_protects, fill, RECLAIM_RETAIN, Failed, "VolumeMayBeUsed", IN_DOUBT;              \
       o->volume.kept = false)                                                                 \
     X(doubt_stops_writer, fill, CANCEL_FILL, Failed, "VolumeMayBeUsed", IN_DOUBT)             \
