@@ -361,6 +361,24 @@ static void overtake_failing_attachments(void)
     sim_await(is_waiting_for(three, "AttachFailed"));
 }
 
+static void replace_disk_that_cannot_be_attached(void)
+{
+    create_zones("");
+    attacher_state.refuses_all = true;
+    const json_t *claim = create_claim("disk", create_import("image", URL), IN_A);
+
+    sim_await(is_waiting_for(claim, "AttachFailed"));
+    const json_t *first = hidden_claim_of(claim);
+
+    sim_patch(claim, "{metadata: {annotations: {" DC_NOTE_RETRY ": '1'}}}");
+    sim_within(SIM_MINUTE, !sim_latest(first) && hidden_claim_of(claim));
+    const json_t *second = hidden_claim_of(claim);
+
+    sim_within(11 * SIM_MINUTE, !sim_latest(second));
+    attacher_state.refuses_all = false;
+    await_filled(claim, URL);
+}
+
 /* --- The scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -399,6 +417,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(keep_attachment_between_pods, with_agents, 3), .certificates = true},
     {SCENARIO(check_read_only_copy_in_other_zone, with_pods, 3), .certificates = true},
     {SCENARIO(overtake_failing_attachments, with_agents, 3)},
+    {SCENARIO(replace_disk_that_cannot_be_attached, with_agents, 3)},
 };
 
 SIM_MAIN(scenarios)

@@ -6,6 +6,7 @@
 
 #include "agents/nodes.h"
 #include "agents/worker.h"
+#include "base/num.h"
 #include "base/text/text_list.h"
 #include "observe/fillers.h"
 #include "runtime/schedule/schedule.h"
@@ -90,6 +91,16 @@ static void observe_failures(struct dc_view *view, struct dc_observation *s)
     w->has_other_node = has_other_node(view, s);
 }
 
+static int64_t get_start_time_s(const struct dc_observation *s)
+{
+    const json_t *scheduled =
+        dc_json_find(dc_json_at(s->worker, "status.conditions"), "type", "PodScheduled");
+
+    return DC_MAX(
+        dc_time_s(scheduled, "lastTransitionTime"),
+        dc_time_s(s->worker ? s->worker : s->attachment, "metadata.creationTimestamp"));
+}
+
 void dc_observe_writer(struct dc_view *view, struct dc_observation *s)
 {
     const char *recorded = dc_json_annotation(s->hidden, DC_NOTE_WRITER_NODE);
@@ -101,6 +112,7 @@ void dc_observe_writer(struct dc_view *view, struct dc_observation *s)
         w->node[0] && o->hidden.volume_name[0] && is_writer_lost(view, o, recorded != NULL);
     w->can_be_fenced = w->lost && can_be_fenced(s);
     w->replacements = (unsigned)json_object_size(s->entry->replaced);
+    w->starting_s = view->wall_ms / 1000 - get_start_time_s(s);
     w->given_up = o->hidden.exists && strcmp(s->entry->given_up, o->hidden.uid) == 0;
     if (o->fill.state == DC_FILL_FAILED || o->fill.lost > 0)
         observe_failures(view, s);
@@ -109,7 +121,6 @@ void dc_observe_writer(struct dc_view *view, struct dc_observation *s)
     const enum dc_worker_state state = dc_worker_state_of(s->worker);
     const json_t *container = dc_find_worker_status(s->worker);
 
-    w->pod_age_s = view->wall_ms / 1000 - dc_time_s(s->worker, "metadata.creationTimestamp");
     w->unrecorded = state == DC_WORKER_RUNS && strcmp(dc_text(recorded), o->worker.node) != 0;
     /* The pod garbage collector marks pods as failed, but only kubelet reports on containers. */
     w->exited = state == DC_WORKER_ENDED && dc_json_at(container, "state.terminated");

@@ -186,12 +186,12 @@ struct dc_obs_fill {
 
 /* The agent or worker pod that was last asked to write the volume. See plan_replace.c. */
 struct dc_obs_writer {
-    const char *node;   /* As recorded on the temporary PVC, or "". */
-    bool unrecorded;    /* A worker pod runs on another node than the recorded one. */
-    bool exited;        /* kubelet reports that the worker pod has ended. */
-    bool lost;          /* It has left the cluster without confirming that it has stopped. */
-    bool can_be_fenced; /* It is stopped by the detach that precedes the next attachment. */
-    int64_t pod_age_s;
+    const char *node;      /* As recorded on the temporary PVC, or "". */
+    bool unrecorded;       /* A worker pod runs on another node than the recorded one. */
+    bool exited;           /* kubelet reports that the worker pod has ended. */
+    bool lost;             /* It has left the cluster without confirming that it has stopped. */
+    bool can_be_fenced;    /* It is stopped by the detach that precedes the next attachment. */
+    int64_t starting_s;    /* Since the pod was scheduled, or the attachment was requested. */
     unsigned replacements; /* Attempts of the PVC that were given up for failing. */
     bool given_up;         /* An earlier action has given up this attempt. */
 

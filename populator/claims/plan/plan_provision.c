@@ -148,6 +148,8 @@ bool plan_provision(const struct dc_observed *o, struct dc_action *a)
     }
     if (plan_set(p->failed_reason))
         return handle_failed(o, a);
+    if (plan_retry_stuck(o, a))
+        return true;
     return p->phase == DC_HIDDEN_CLAIM_PENDING ? acquire_volume(o, a) : check_bound(o, a);
 }
 

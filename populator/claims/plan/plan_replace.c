@@ -17,7 +17,7 @@
 /* With the back-off, these tries take about a minute and about ten minutes. */
 #define FEW_TRIES  8u
 #define MANY_TRIES 17u
-/* How long kubelet may try to mount the volume and start a worker pod. */
+/* How long the cluster may try to attach the volume, or to start a worker pod. */
 #define START_S 600
 /* If so many new attempts have not helped, the cause is elsewhere. */
 #define REPLACEMENTS_MAX 3u
@@ -80,6 +80,21 @@ static bool replace_attempt(const struct dc_observed *o, const char *fault, cons
     return plan_discard(o, a);
 }
 
+static bool is_attach_failing(const struct dc_observed *o)
+{
+    return plan_set(o->attachment.error) && !o->attachment.deleting;
+}
+
+/* Only a volume that no writer has had yet is given up. */
+static bool is_start_overdue(const struct dc_observed *o, struct dc_action *a)
+{
+    if (o->hidden.generation > 1 || !can_read_source_again(o) || !can_replace(o))
+        return false;
+    if (o->writer.starting_s < START_S)
+        a->wait_ms = (uint64_t)(START_S - o->writer.starting_s) * 1000;
+    return o->writer.starting_s >= START_S;
+}
+
 bool plan_replace_failing(const struct dc_observed *o, struct dc_action *a)
 {
     const char *fault = find_lasting_fault(o);
@@ -90,8 +105,12 @@ bool plan_replace_failing(const struct dc_observed *o, struct dc_action *a)
                     "starting over with another volume");
         return plan_discard(o, a);
     }
-    return fault && can_replace(o) &&
-           replace_attempt(o, fault, o->writer.node, o->fill.message, a);
+    if (is_attach_failing(o) && is_start_overdue(o, a))
+        return replace_attempt(o, "the volume cannot be attached", o->attachment.node,
+                               o->attachment.error, a);
+    if (!fault || !can_replace(o))
+        return false;
+    return replace_attempt(o, fault, o->writer.node, o->fill.message, a);
 }
 
 /* The pod of a copy may be waiting for its source, which some drivers take hours to restore. */
@@ -100,12 +119,20 @@ bool plan_replace_unstarted(const struct dc_observed *o, struct dc_action *a)
     const struct dc_obs_worker *w = &o->worker;
 
     if (!plan_same(w->reason, "WorkerNotStarted") || w->started || w->down ||
-        o->hidden.generation > 1 || o->copy_source.exists || !can_read_source_again(o) ||
-        !can_replace(o))
+        o->copy_source.exists || !is_start_overdue(o, a))
         return false;
-    if (o->writer.pod_age_s < START_S) {
-        a->wait_ms = (uint64_t)(START_S - o->writer.pod_age_s) * 1000;
-        return false;
-    }
     return replace_attempt(o, "the worker pod does not start", w->node, w->message, a);
+}
+
+bool plan_retry_stuck(const struct dc_observed *o, struct dc_action *a)
+{
+    const bool is_stuck = is_attach_failing(o) || o->driver_wait.failures > 0 ||
+                          (o->worker.state == DC_WORKER_WAITS && plan_set(o->worker.reason));
+
+    if (!is_stuck || plan_same(o->claim.retry, o->hidden.retry))
+        return false;
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
+                "starting over, because a retry was requested");
+    a->gives_up = true;
+    return plan_start_over(o, a);
 }

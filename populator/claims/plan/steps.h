@@ -82,6 +82,8 @@ plan_step plan_leave_lost_writer;
 plan_step plan_replace_failing;
 /* Starts over with a new volume if kubelet cannot start the first worker pod. */
 plan_step plan_replace_unstarted;
+/* Starts over if the user asks for a retry while the driver or kubelet keeps failing. */
+plan_step plan_retry_stuck;
 /* Whether the volume of an unreachable agent may be discarded without its confirmation. */
 bool plan_can_abandon_agent(const struct dc_observed *o);
 /* Asks the scheduler for another node if the one that it selected has been deleted. */

@@ -39,7 +39,16 @@ static void at_unstarted(struct dc_observed *o)
     o->worker.started = false;
     o->worker.reason = "WorkerNotStarted";
     o->worker.message = "MountVolume.MountDevice failed";
-    o->writer.pod_age_s = 600;
+    o->writer.starting_s = 600;
+}
+
+static void at_unattached(struct dc_observed *o)
+{
+    at_fill(o);
+    o->attachment.needed = o->attachment.exists = true;
+    o->attachment.node = "node-1";
+    o->attachment.error = "no such disk";
+    o->writer.starting_s = 599;
 }
 
 #define CASES(X)                                                                               \
@@ -85,11 +94,15 @@ static void at_unstarted(struct dc_observed *o)
       o->claim.source_kind = "Upload")                                                         \
     X(silent_one_time_link, silent, REST, Filling, "AgentUnreachable",                         \
       o->source.single_request = true)                                                         \
+    X(attach, unattached, CANCEL_FILL, Pending, "AttemptReplaced", o->writer.starting_s = 600) \
+    X(attach_early, unattached, REST, Filling, "AttachFailed", )                               \
+    X(attach_retried, unattached, CANCEL_FILL, Pending, "StartingOver", o->claim.retry = "2")  \
+    X(pod_retried, unstarted, DELETE_WORKER, Pending, "StartingOver", o->claim.retry = "2")    \
     X(pod, unstarted, DELETE_WORKER, Pending, "AttemptReplaced", )                             \
     X(pod_gone, unstarted, DELETE_HIDDEN_CLAIM, Pending, "StartingOver",                       \
       o->worker.state = DC_WORKER_NONE;                                                        \
       o->writer.given_up = true)                                                               \
-    X(pod_early, unstarted, REST, Filling, "WorkerNotStarted", o->writer.pod_age_s = 599)      \
+    X(pod_early, unstarted, REST, Filling, "WorkerNotStarted", o->writer.starting_s = 599)     \
     X(pod_has_run, unstarted, REST, Filling, "WorkerNotStarted", o->worker.started = true)     \
     X(pod_node_down, unstarted, REST, Filling, "WorkerNotStarted", o->worker.down = true)      \
     X(pod_resumes, unstarted, REST, Filling, "WorkerNotStarted", o->hidden.generation = 2)     \
