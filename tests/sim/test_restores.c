@@ -9,6 +9,7 @@
 #include "base/num.h"
 #include "claims/controller.h"
 #include "restores/restores.h"
+#include "runtime/storage/kept_volume.h"
 #include "sim/neighbours/agent.h"
 #include "sim/neighbours/neighbours.h"
 #include "snapshots/controller.h"
@@ -284,6 +285,29 @@ static void give_up_after_the_stop(void)
                             get_set(), "spec.persistentVolumeClaimRetentionPolicy.whenScaled"),
                         "Delete");
     await_volumes(2);
+}
+
+/* Before etcd was restored, the restore may have finished, and its copy be the live volume. */
+static void keep_copies_after_an_etcd_restore(void)
+{
+    prepare(1, 1, "Delete");
+
+    const json_t *pod = sim_get(DC_KUBE_POD, NS, "db-0");
+    sim_set_finalizer(pod, SLOW, true);
+
+    const json_t *restore = create_restore("back", STOP);
+    sim_await(says(restore, "InProgress", "InUse", "pod db-0"));
+    sim_patch(restore, "{metadata: {annotations: {" DC_NOTE_ETCD_RESTORED ": 'true'}}}");
+    sim_delete(restore);
+    sim_await(!sim_latest(restore));
+    sim_set_finalizer(pod, SLOW, false);
+    sim_settle();
+
+    unsigned kept = 0;
+    sim_each (volume, DC_KUBE_PV, NULL)
+        kept += dc_json_annotation(volume, DC_NOTE_KEPT) &&
+                dc_json_text_is(volume, "spec.persistentVolumeReclaimPolicy", "Retain");
+    assert_int_equal(kept, 1);
 }
 
 static void keep_what_is_not_restored(void)
@@ -676,6 +700,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(crash_at_each_write, .max_runs = 0),
     SCENARIO(restore_in_place, .max_runs = 6),
     SCENARIO(restore_twice_at_once, .max_runs = 12),
+    SCENARIO(keep_copies_after_an_etcd_restore, .max_runs = 3),
     SCENARIO(give_up_after_the_stop, .max_runs = 10),
     SCENARIO(keep_what_is_not_restored, .max_runs = 3),
     SCENARIO(restore_under_another_name, .max_runs = 3),

@@ -9,6 +9,7 @@
 #include "kube/patch.h"
 #include "restores/objects.h"
 #include "runtime/names.h"
+#include "runtime/storage/kept_volume.h"
 #include "runtime/storage/private_storage.h"
 
 #define POLICY "spec.persistentVolumeReclaimPolicy"
@@ -185,6 +186,9 @@ static void observe_pv(const struct dc_wr_observation *s, const struct dc_wr_obj
     ret->volume.disposable = is_filled(s, x->volume, x->pv) && !(named && taken) &&
                              (dc_volume_is_private(x->pv, NULL, false) ||
                               dc_json_text_is(x->volume, "reclaimPolicy", "Delete"));
+    ret->volume.may_be_used = dc_json_annotation(s->restore, DC_NOTE_ETCD_RESTORED) &&
+                              is_available(s, x->volume, x->pv) && !(named && taken);
+    ret->volume.set_aside = !taken || dc_json_annotation(x->pv, DC_NOTE_KEPT);
     ret->volume.dropped = taken && dc_json_text_is(x->pv, POLICY, "Delete");
 }
 

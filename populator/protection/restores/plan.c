@@ -59,6 +59,8 @@ static bool is_given_up(const struct dc_wr_observed *o)
 /* The reclaim policy was changed to keep it. What no claim has used goes, if it is private. */
 static enum dc_wr_step return_volume(const struct dc_wr_volume *v)
 {
+    if (v->volume.may_be_used)
+        return v->volume.set_aside ? DC_WR_DONE : DC_WR_SET_ASIDE;
     if (!v->noted || !v->volume.exists)
         return DC_WR_DONE;
     if (v->volume.disposable)

@@ -51,11 +51,13 @@ struct dc_wr_volume {
     bool noted; /* the status says which PersistentVolume it is */
     struct {
         bool exists;
-        bool kept;       /* reclaim policy Retain               */
-        bool reserved;   /* for the claim, by its name          */
-        bool settled;    /* has the reclaim policy that it is to have */
-        bool disposable; /* filled for this restore, and never bound to the claim */
-        bool dropped;    /* is deleted as soon as the copy is */
+        bool kept;        /* reclaim policy Retain               */
+        bool reserved;    /* for the claim, by its name          */
+        bool settled;     /* has the reclaim policy that it is to have */
+        bool disposable;  /* filled for this restore, and never bound to the claim */
+        bool may_be_used; /* The restore may have finished before etcd was restored. */
+        bool set_aside;   /* It survives the deletion of the copy. */
+        bool dropped;     /* is deleted as soon as the copy is */
     } volume;
 };
 
@@ -77,7 +79,8 @@ enum dc_wr_step {
     DC_WR_WAIT_FOR_FOREIGN,
     DC_WR_WAIT_FOR_CLAIM,
     DC_WR_SETTLE,
-    DC_WR_DROP, /* of a restore that is given up */
+    DC_WR_SET_ASIDE, /* Keep a volume that may have been used. */
+    DC_WR_DROP,      /* of a restore that is given up */
     DC_WR_DONE,
 };
 

@@ -55,6 +55,8 @@ static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, 
                             dc_wr_copy_make(s->restore, x->volume), out);
     } else if (step == DC_WR_KEEP_OLD) {
         dc_wr_keep_old_volume(out, x->old_pv, x->claim);
+    } else if (step == DC_WR_SET_ASIDE) {
+        dc_keep_volume(out, x->pv, DC_KEPT_MAYBE_USED, "");
     } else if (step == DC_WR_MARK_DATA_VOLUME) {
         add_request(out, DC_KUBE_MERGE_PATCH, dc_ref_of(DC_KUBE_DATAVOLUME, x->data_volume),
                     dc_wr_data_volume_patch(x->data_volume));
