@@ -163,16 +163,26 @@ static bool is_removable(const struct dc_ic_observed *o, const struct dc_ic_imag
            !(o->has_image && strcmp(image->name, o->image.name) == 0);
 }
 
+/* An older image that only waits for a clone to finish does not take the place of a newer one. */
+static unsigned count_successors(const struct dc_ic_observed *o, const struct dc_ic_image *old)
+{
+    unsigned n = 0;
+
+    for (const struct dc_ic_image *image = o->images; image < o->images + o->n_images; image++)
+        n += image != old && image->step == DC_IC_COMPLETE && !image->deleting &&
+             (strcmp(image->used, old->used) >= 0 ||
+              strcmp(image->name, o->datasource.image) == 0);
+    return n;
+}
+
 /* An unfinished one that is outdated, or the one that has not been used for longest of too many; never the last. */
 static const char *find_victim(const struct dc_ic_observed *o)
 {
     const struct dc_ic_image *oldest = NULL;
-    unsigned complete = 0;
 
     for (size_t i = 0; i < o->n_images; i++) {
         const struct dc_ic_image *image = &o->images[i];
 
-        complete += image->step == DC_IC_COMPLETE && !image->deleting;
         if (!is_removable(o, image))
             continue;
         if (image->step != DC_IC_COMPLETE)
@@ -180,9 +190,9 @@ static const char *find_victim(const struct dc_ic_observed *o)
         if (!oldest || strcmp(image->used, oldest->used) < 0)
             oldest = image;
     }
-    if (o->keeps_all || complete <= DC_MAX(o->keep, 1u))
+    if (!oldest || o->keeps_all || count_successors(o, oldest) < DC_MAX(o->keep, 1u))
         return NULL;
-    return oldest ? oldest->name : NULL;
+    return oldest->name;
 }
 
 static bool is_wanted_as_claim(const struct dc_ic_observed *o, const struct dc_ic_image *image)
