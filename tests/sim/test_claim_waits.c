@@ -233,6 +233,37 @@ static bool has_selected_node(const json_t *claim)
     return dc_json_annotation(sim_latest(claim), DC_NOTE_SELECTED_NODE);
 }
 
+static bool delay_first_status(const struct sim_request *request, struct sim_reply *ret)
+{
+    if (request->kind != DC_KUBE_POPULATION || !request->subresource ||
+        sim_requests(DC_KUBE_MERGE_PATCH, DC_KUBE_POPULATION) > 1)
+        return false;
+    *ret = sim_send(request);
+    ret->delay_ms = 25 * SIM_SECOND;
+    return true;
+}
+
+/* The last status of the first PVC is still unwritten when the second one takes its name. */
+static void reuse_name_during_slow_write(void)
+{
+    const json_t *missing = sim_yaml("{kind: Import, metadata: {namespace: app, name: later}}");
+    const json_t *first = create_claim("disk", create_import("image", URL), "");
+
+    sim_await(is_bound(first) &&
+              json_array_size(dc_json_at(sim_latest(first), "metadata.finalizers")) == 1);
+    sim_run_for(SIM_SECOND);
+    sim_delete(first);
+    sim_await(!sim_latest(first));
+    const json_t *second = create_claim("disk", missing, "");
+
+    sim_await(is_waiting_for(second, "SourceObjectNotFound"));
+    const json_t *population = population_of(second);
+
+    sim_settle();
+    sim_require_if_calm(sim_latest(population) &&
+                        is_waiting_for(second, "SourceObjectNotFound"));
+}
+
 static void wait_for_consumer(void)
 {
     const json_t *claim = create_claim("disk", create_import("image", URL), LATE);
@@ -418,6 +449,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(wait_for_sender, with_pods, 1), .certificates = true},
     {SCENARIO(wait_without_warning, with_agents, 1), .certificates = true},
     {SCENARIO(wait_to_share_snapshot, with_agents, 5), .serve = delay_snapshots},
+    {SCENARIO(reuse_name_during_slow_write, with_agents, 1), .serve = delay_first_status},
     {SCENARIO(wait_for_consumer, with_agents, 5)},
     {SCENARIO(fill_without_consumer, with_agents, 5)},
     {SCENARIO(fill_replicas, with_agents, 5)},
