@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# An image that is downloaded once. Further claims are cloned from a hidden volume, and two at a time are
-# bound at once. See deploy/docs/tasks/cache.md.
+# An image that is downloaded only once. Each PVC is cloned from a cached volume, and two clones are
+# kept ready so that new PVCs bind immediately. See deploy/docs/tasks/cache.md.
 apiVersion: populator.cdi.kubevirt.io/v1alpha1
 kind: Import
 metadata:

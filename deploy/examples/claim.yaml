@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# A claim that is filled from the Import in import.yaml before it is bound.
+# A PVC that is populated from the Import in import.yaml before it is bound.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Created by the owner of namespace golden-images: claims in namespace ns1 may clone its claim rhel9.
+# Allows PVCs in the namespace ns1 to clone the PVC rhel9. The owner of the namespace golden-images
+# creates this grant.
 apiVersion: gateway.networking.k8s.io/v1beta1
 kind: ReferenceGrant
 metadata:

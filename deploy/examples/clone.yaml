@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-# A copy of another claim. The CSI driver clones if it can, otherwise Decant copies; spec.strategy (csi or
-# copy) enforces one of them. To clone a snapshot, set kind: VolumeSnapshot. To clone from another
-# namespace, set source.namespace and create the ReferenceGrant of clone-grant.yaml there.
+# A copy of another PVC. The CSI driver clones the volume if it can, and Decant copies the data
+# otherwise. To force one method, set spec.strategy to csi or copy. To clone a snapshot, set kind:
+# VolumeSnapshot. To clone from another namespace, set source.namespace and apply clone-grant.yaml
+# in that namespace.
 apiVersion: populator.cdi.kubevirt.io/v1alpha1
 kind: Clone
 metadata:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Takes a snapshot of StatefulSet db every night, and stores it in a bucket, from which any cluster can bring it back: see
-# deploy/docs/tasks/disaster-recovery.md.
+# Takes a snapshot of the StatefulSet db every night and stores it in a bucket, from which you can
+# recover it on any cluster. See deploy/docs/tasks/disaster-recovery.md.
 apiVersion: protection.decant.dev/v1alpha1
 kind: WorkloadSnapshot
 metadata:
@@ -26,6 +26,6 @@ spec:
       url: https://minio.example.org/backups/db
       secretRef: bucket-login
   snapshotsToKeep: 30 # in the bucket
-  include: [Services, ServiceAccounts, ConfigMaps, Schedule] # with encryption also Secrets
+  include: [Services, ServiceAccounts, ConfigMaps, Schedule] # add Secrets if you encrypt the backups
   drill:
     schedule: "0 6 * * SUN" # restores the latest backup, and an older one

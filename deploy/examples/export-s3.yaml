@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Stores the disk in claim debian-disk in a bucket. The Secret is like that of an Import: see deploy/docs/tasks/exports.md.
+# Stores the disk in the PVC debian-disk in a bucket. The Secret has the same keys as in s3.yaml.
+# See deploy/docs/tasks/exports.md.
 apiVersion: protection.decant.dev/v1alpha1
 kind: VolumeExport
 metadata:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Lets everybody who has its token download a disk as it was when VolumeSnapshot debian-disk-monday was taken, while the
-# disk is in use: see deploy/docs/tasks/exports.md.
+# Lets anyone who has the token download the VolumeSnapshot debian-disk-monday. The original PVC can
+# stay in use. See deploy/docs/tasks/exports.md.
 apiVersion: protection.decant.dev/v1alpha1
 kind: VolumeExport
 metadata:

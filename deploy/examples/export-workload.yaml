@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Lets everybody who has its token download all volumes of WorkloadSnapshot db-monday, and import them on another cluster
-# with one document: see deploy/docs/tasks/exports.md.
+# Lets anyone who has the token download all volumes of the WorkloadSnapshot db-monday, or import
+# them on another cluster. See deploy/docs/tasks/exports.md.
 apiVersion: protection.decant.dev/v1alpha1
 kind: VolumeExport
 metadata:

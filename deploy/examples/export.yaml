@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Lets everybody who has the token download the disk in claim debian-disk, for a day. The status of the VolumeExport
-# says where: see deploy/docs/tasks/exports.md.
+# Lets anyone who has the token download the disk in the PVC debian-disk for one day. The download
+# URLs appear in the status of the VolumeExport. See deploy/docs/tasks/exports.md.
 apiVersion: protection.decant.dev/v1alpha1
 kind: VolumeExport
 metadata:
@@ -9,4 +9,5 @@ spec:
   source:
     kind: PersistentVolumeClaim
     name: debian-disk
-  ttlDuration: 24h # tokenSecretRef: a Secret with a token of your own; otherwise one is created
+  ttlDuration: 24h # the default is two hours
+  # Decant generates the token, unless you reference your own Secret in tokenSecretRef.

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# The files of a model, and of a folder in a bucket. Public ones need no secretRef.
+# Imports the files of a model, and the files under a prefix in a bucket. Public sources need no
+# secretRef.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-# An image in a Filesystem volume, as the file disk.img. The checksum is that of the file as served: a
-# volume whose image does not match is never bound. Request what status.requiredSize of the Import says: the file
-# system takes some of the volume.
+# Writes an image to the file disk.img on a Filesystem volume. The checksum applies to the file as
+# the server sends it, and the PVC is never bound if it does not match. The file system needs some
+# space for itself, so request at least the size in the Import's status.requiredSize.
 apiVersion: populator.cdi.kubevirt.io/v1alpha1
 kind: Import
 metadata:

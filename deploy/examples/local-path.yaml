@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# An empty disk.img on the default storage of k3s. In kind, the class is standard-decant.
+# An empty disk.img on the default storage of k3s. On kind, use the StorageClass standard-decant.
 apiVersion: populator.cdi.kubevirt.io/v1alpha1
 kind: Import
 metadata:

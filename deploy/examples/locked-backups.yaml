@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Stores each snapshot of the schedule in disaster-recovery.yaml so that the bucket's keys cannot delete it for 30 days: see
+# Backs up each snapshot of the schedule in disaster-recovery.yaml, and locks the backup so that it
+# cannot be deleted with the bucket's credentials for 30 days. See
 # deploy/docs/tasks/encrypt-and-lock.md.
 apiVersion: protection.decant.dev/v1alpha1
 kind: VolumeExport

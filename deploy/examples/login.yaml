@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# A server that needs a user with password (basic authentication) and a token in a header. Both are sent
-# only to the host of the URL, also after a redirect.
+# A server that requires basic authentication and a token in a header. Decant sends both only to the
+# host in the URL, even after a redirect.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# A disk that an NBD server exports, with TLS. For a certificate of your own authority, name a ConfigMap:
+# A disk that an NBD server exports, with TLS. If the server uses a private CA, create a ConfigMap:
 #
 #     kubectl create configmap storage-ca --from-file=ca.crt
 apiVersion: populator.cdi.kubevirt.io/v1alpha1

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# One disk of a virtual appliance that has several. An archive with a single disk needs no field `disk`.
+# Imports one of several disks in a virtual appliance. You can omit `disk` if the archive contains
+# only one.
 apiVersion: populator.cdi.kubevirt.io/v1alpha1
 kind: Import
 metadata:

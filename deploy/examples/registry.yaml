@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-# A disk in a container image (containerDisk), from a registry that needs a login. The Secret is one of those
-# that pods name in imagePullSecrets:
+# A disk in a container image (containerDisk), from a private registry. The credentials are in an
+# ordinary image pull Secret:
 #
 #     kubectl create secret docker-registry registry-login --docker-server=registry.example.com \
 #       --docker-username=reader --docker-password=change-me
 #
-# Images that everybody may pull need no secretRef.
+# Public images need no secretRef.
 apiVersion: populator.cdi.kubevirt.io/v1alpha1
 kind: Import
 metadata:

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# The StatefulSet and its volumes become what they were in the snapshot. It is stopped for that, and started again.
+# Rolls a StatefulSet and its volumes back to a snapshot. Decant stops the StatefulSet while it
+# replaces the PVCs.
 apiVersion: protection.decant.dev/v1alpha1
 kind: WorkloadRestore
 metadata:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Backs up StatefulSet shop at 02:30 in Berlin, and keeps backups of a week, a month and a year: see
-# deploy/docs/tasks/retention.md.
+# Backs up the StatefulSet shop at 02:30 Berlin time, and keeps daily, weekly and monthly backups.
+# See deploy/docs/tasks/retention.md.
 apiVersion: protection.decant.dev/v1alpha1
 kind: WorkloadSnapshot
 metadata:

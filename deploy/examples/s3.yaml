@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# An image in an S3 store. At Amazon, the URL is s3://BUCKET/KEY. Public objects need no secretRef; temporary
-# keys have a sessionToken, too.
+# An image in an S3-compatible object store. For Amazon S3, use s3://BUCKET/KEY. Public objects need
+# no secretRef. For temporary credentials, add a sessionToken to the Secret.
 apiVersion: v1
 kind: Secret
 metadata:

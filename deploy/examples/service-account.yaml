@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-# An image in Amazon S3, read as a ServiceAccount and without stored keys. decant-controller needs the option
-# --s3-token-service, and the role has to trust this account: see deploy/docs/tasks/logins.md.
+# Imports an image from Amazon S3 with the identity of a ServiceAccount instead of stored keys.
+# decant-controller needs the option --s3-token-service, and the IAM role must trust the
+# ServiceAccount. See deploy/docs/tasks/logins.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

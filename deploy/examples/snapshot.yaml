@@ -10,7 +10,7 @@ spec:
     kind: StatefulSet
     name: db
 ---
-# All claims with a label.
+# A snapshot of all PVCs that match a label.
 apiVersion: protection.decant.dev/v1alpha1
 kind: WorkloadSnapshot
 metadata:

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# A class of the reference driver with limits that other drivers have, for tests.
+# A StorageClass for tests, in which the reference driver simulates the limitations of other
+# drivers.
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:

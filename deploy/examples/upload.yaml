@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-# A claim that waits for data. The status of its Upload says where to send the image and with which token:
-# see deploy/docs/tasks/upload.md.
+# A PVC that waits for an upload. The status of the Upload shows the URL and where to find the
+# token. See deploy/docs/tasks/upload.md.
 apiVersion: populator.cdi.kubevirt.io/v1alpha1
 kind: Upload
 metadata:
   name: fedora
 spec:
-  contentType: kubevirt # a disk image, of any format and compression; archive: a tar
+  contentType: kubevirt # a disk image; use "archive" to extract files
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# A claim with a WaitForFirstConsumer class. It is filled on the node that the scheduler chooses for the
-# first pod that uses it; the pod starts when the claim is filled.
+# A PVC whose StorageClass uses WaitForFirstConsumer. It is populated on the node that the scheduler
+# chooses for its first pod, and the pod starts afterwards.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

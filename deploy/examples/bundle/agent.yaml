@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# All that a bundle adds to a driver, as patches of its CSIDriver and of its node plugin.
+# Patches that add Decant's agent to a driver's CSIDriver object and node plugin.
 apiVersion: storage.k8s.io/v1
 kind: CSIDriver
 metadata:
@@ -22,7 +22,7 @@ spec:
       annotations: {populator.cdi.kubevirt.io/agent-port: "19443"}
     spec:
       containers:
-        # It has no probes, so that the pod's readiness is the driver's alone.
+        # The agent has no probes, so that only the driver determines whether the pod is ready.
         - name: decant-node
           image: registry.decant.dev/decant-node:0.4.0
           command: [decant-node]
@@ -44,7 +44,7 @@ spec:
             - {name: decant-kubelet, mountPath: /var/lib/kubelet, mountPropagation: HostToContainer}
             - {name: decant-state, mountPath: /var/lib/decant}
       volumes:
-        # Decant's controller creates the Secret. Being optional, it lets the driver start without.
+        # Decant's controller creates the Secret. It is optional so that the driver can start first.
         - name: decant-tls
           secret: {secretName: decant-node-tls, defaultMode: 0400, optional: true}
         - name: decant-kubelet

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Stands for your driver as it is without Decant. So that the example runs, the plugin is the
-# reference driver under another name.
+# A placeholder for your driver without Decant. It runs the reference driver under another name, so
+# that you can try the example.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Stores StatefulSet db in the bucket every night, encrypted.
+# Stores an encrypted backup of the StatefulSet db every night.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:

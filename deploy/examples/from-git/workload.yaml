@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# A StatefulSet whose claims start empty on the first day, and from their latest backup after the
-# loss of a claim or of the cluster: see deploy/docs/tasks/claims-from-backups.md.
+# A StatefulSet whose PVCs start empty on the first deployment. If you lose a PVC or the cluster,
+# they are restored from their latest backup. See deploy/docs/tasks/claims-from-backups.md.
 apiVersion: populator.cdi.kubevirt.io/v1alpha1
 kind: Import
 metadata:

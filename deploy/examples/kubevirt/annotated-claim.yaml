@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# A claim of an old manifest for CDI: it names in annotations what is imported, and has no source.
+# A PVC in the style of older CDI manifests, which specifies its source in annotations instead of
+# dataSourceRef.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# The boot disk of a virtual machine from a golden image in another namespace. Role and RoleBinding are created by the
-# owner of golden-images, and allow the group team-1 to create such DataVolumes.
+# Clones a VM's boot disk from a golden image in another namespace. The owner of golden-images
+# creates the Role and RoleBinding, which allow the group team-1 to create such DataVolumes.
 apiVersion: cdi.kubevirt.io/v1beta1
 kind: DataVolume
 metadata:
@@ -13,7 +13,7 @@ spec:
       name: rhel9
   storage: {} # as large as rhel9
 ---
-# Who may clone from golden-images: here the group that works in ns1.
+# Allows the team that works in ns1 to clone from golden-images.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

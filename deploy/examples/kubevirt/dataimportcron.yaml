@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# The latest version of an image, looked for every night, and a disk with a copy of it. The DataSource "debian" names the
-# latest image.
+# Checks for a new version of an image every night, and clones a disk from it. The DataSource
+# "debian" always points to the latest version.
 apiVersion: cdi.kubevirt.io/v1beta1
 kind: DataImportCron
 metadata:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# A name for the current image, and a disk with a copy of it. When there is a newer image, change what the DataSource
-# names: disks that are created from then on get that one.
+# Gives the current image a stable name, and clones a disk from it. When you point the DataSource at
+# a newer image, new disks are cloned from that image.
 apiVersion: cdi.kubevirt.io/v1beta1
 kind: DataSource
 metadata:

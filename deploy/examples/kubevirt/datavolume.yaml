@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# A claim with a disk image from a web server.
+# Creates a PVC and populates it with a disk image from a web server.
 apiVersion: cdi.kubevirt.io/v1beta1
 kind: DataVolume
 metadata:

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# The virtual machine becomes what it was in the snapshot. It is stopped when all data is copied, and then started again.
+# Rolls a VM back to a snapshot. Decant copies the data first, and then stops the VM, replaces its
+# disks and starts it again.
 apiVersion: protection.decant.dev/v1alpha1
 kind: WorkloadRestore
 metadata:

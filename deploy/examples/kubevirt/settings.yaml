@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Which volumes DataVolumes and KubeVirt get from a storage class, and how much space its file systems need.
+# Sets the default access mode, volume mode and file system overhead that DataVolumes and KubeVirt
+# use for one StorageClass.
 apiVersion: cdi.kubevirt.io/v1beta1
 kind: StorageProfile
 metadata:

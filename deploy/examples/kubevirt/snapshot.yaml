@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# A snapshot of all disks of a virtual machine of KubeVirt, with its definition.
+# A snapshot of a KubeVirt VM's definition and all of its disks.
 apiVersion: protection.decant.dev/v1alpha1
 kind: WorkloadSnapshot
 metadata:
