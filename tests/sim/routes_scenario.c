@@ -461,7 +461,7 @@ static void save_etcd(void)
             json_array_append_new(run.saved_handles, json_string(sim_get_handle(volume)));
 }
 
-/* See "If the agents cannot tell" in deploy/docs/tasks/restore-etcd.md. */
+/* See "Restore without the agents' records" in deploy/docs/tasks/restore-etcd.md. */
 static void follow_manual_procedure(void)
 {
     sim_erase_handovers();
