@@ -9,6 +9,7 @@
 #include "base/advice.h"
 #include "base/num.h"
 #include "base/text/secret_text.h"
+#include "base/text/text.h"
 #include "bucket/object_url.h"
 #include "chain/backup_names.h"
 #include "chain/names.h"
@@ -118,6 +119,15 @@ static int take_url(struct backups_store *store, struct dc_err *err)
     return has_server ? copy_object_login(&as_source, &store->login, err) : 0;
 }
 
+/* The scheme alone does not tell: s3://HOST:PORT/BUCKET specifies another server. */
+static bool is_at_amazon(const char *url)
+{
+    DC_AUTO(dc_object_url_done) struct dc_object_url parsed = {0};
+
+    return dc_starts_with(url, "s3://") &&
+           dc_object_url_parse(url, &parsed, &(struct dc_err){0}) == 0 && !parsed.origin;
+}
+
 static int take_export_credentials(struct backups_store *store, struct dc_err *err)
 {
     struct dc_credentials *c = &store->export.credentials;
@@ -129,8 +139,16 @@ static int take_export_credentials(struct backups_store *store, struct dc_err *e
         to->spec.ca_pem = to->ca_pem = dc_steal(c->ca_pem);
     if (c->key)
         to->spec.key = to->key = dc_steal(c->key);
-    if (!c->user)
+    /* Whoever may edit the export chooses its server, so local credentials go only to Amazon. */
+    if (!c->user && is_at_amazon(store->url))
         return copy_object_login(&store->settings->login, to, err);
+    if (!c->user) {
+        if (!store->settings->login.user)
+            (void)snprintf(
+                to->login_note, sizeof to->login_note,
+                "no credentials were sent, because the VolumeExport has no secretRef");
+        return 0;
+    }
     to->spec.user = to->user = dc_steal(c->user);
     to->spec.password = to->password = dc_steal(c->password);
     (void)snprintf(
