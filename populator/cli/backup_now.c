@@ -55,11 +55,14 @@ static bool is_export_of(const json_t *export, const json_t *schedule)
 }
 
 /* These problems do not pass with time, and the destination of an export cannot be edited. */
-static bool has_unusable_destination(const json_t *export)
+static bool has_unusable_destination(const json_t *export, const char *snapshot)
 {
     const json_t *ready = cli_get_condition(export, "Ready");
+    const char *storing = dc_json_str(export, "status.storing.name");
+    /* An earlier snapshot whose prefix is taken is skipped. */
+    const bool is_about_another = storing && strcmp(storing, snapshot) != 0;
 
-    return dc_json_text_is(ready, "reason", "FolderTaken") ||
+    return (dc_json_text_is(ready, "reason", "FolderTaken") && !is_about_another) ||
            dc_json_text_is(ready, "reason", "InvalidDestination");
 }
 
@@ -83,7 +86,7 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
         const enum cli_progress taken = follow_snapshot(schedule, name, snapshot, text);
         if (taken != CLI_DONE)
             return taken;
-        const bool is_blocked = has_unusable_destination(export);
+        const bool is_blocked = has_unusable_destination(export, name);
         const bool is_awaited = dc_scheduled_is_awaited(export, snapshot);
         (void)dc_buf_addf(text, "VolumeExport %s %s %s: %s",
                           dc_json_text_or_empty(export, "metadata.name"),
