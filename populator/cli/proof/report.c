@@ -72,9 +72,9 @@ static void add_json(struct proof *p, struct dc_buf *page)
         dc_json_str(node, "status.nodeInfo.kernelVersion"), "runtime",
         dc_json_str(node, "status.nodeInfo.containerRuntimeVersion"), "checks", p->lines,
         "settings", p->advice, "retained", p->kept, "traits", cli_describe_traits(p->class));
-    dc_autofree char *text = report ? dc_json_text(report) : NULL;
+    dc_autofree char *text = cli_format_json(report);
 
-    page->failed = !text || !dc_buf_addf(page, "%s\n", text);
+    page->failed = !text || !dc_buf_adds(page, text);
 }
 
 static void add_traits(const struct proof *p, struct dc_buf *page)

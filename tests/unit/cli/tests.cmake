@@ -8,6 +8,7 @@ decant_test(unit cli_snapshots LINK decant_cli)
 decant_test(unit cli_stuck LINK decant_cli)
 decant_test(unit cli_protect_object LINK decant_cli)
 decant_test(unit cli_check SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c LINK decant_cli PkgConfig::OPENSSL)
+decant_test(unit cli_proof_report LINK decant_cli)
 decant_test(unit cli_rights LINK decant_cli)
 decant_test(unit cli_rollouts LINK decant_cli)
 decant_test(unit cli_session LINK decant_cli
