@@ -171,7 +171,10 @@ void reports_mistakes_before_the_first_backup(void)
     create_schedule(NS, "db", "@yearly");
     const json_t *export = create_export(NS, "db", WORKLOAD, "db", to_bucket("db"));
 
-    sim_within(10 * SIM_SECOND, export_says(export, "create rolebinding decant-exports"));
+    /* decant schedule reports success as soon as the bucket has been read. */
+    sim_within(10 * SIM_SECOND, dc_json_has_condition(sim_latest(export), "Intact"));
+    assert_true(export_says(export, "create rolebinding decant-exports"));
+    assert_true(dc_json_has_condition(sim_latest(export), "Stalled"));
     grant_role(NS);
     sim_await(export_is(export, "Scheduled", "OnSchedule"));
     assert_int_equal(sim_count(DC_KUBE_VOLUMEEXPORT, NS), 1);

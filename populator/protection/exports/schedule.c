@@ -668,11 +668,12 @@ static void follow_schedule(struct dc_view *v, const json_t *export, struct stat
     if (waits)
         return;
     act(v, export, child, s, &plan, out);
+    /* Before the bucket is read, because clients take the condition Intact as the end of the setup. */
+    if (!o.last[0] && !o.next[0] && !child && !o.is_dormant)
+        check_role(v, export, s, out);
     dc_ex_sync_act(&sync, out);
     dc_ex_renewal_act(v, export, &s->renewal, &s->bucket, out);
     dc_ex_drill_act(&drill, out);
-    if (!o.last[0] && !o.next[0] && !child && !o.is_dormant)
-        check_role(v, export, s, out);
 }
 
 static void reconcile_schedule(struct dc_view *v, const json_t *export, void *state,
