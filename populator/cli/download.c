@@ -330,9 +330,8 @@ enum copy_exit cli_download(const struct cli_settings *s)
     struct dc_err err = {0};
     enum copy_exit code = COPY_EXIT_OK;
 
-    if (cli_choose_formats((enum cli_format)s->format, s->file, &d.export.formats, &err) != 0)
-        code = COPY_EXIT_USAGE;
-    else if (run_download(&d, &err) != 0)
+    d.export.formats = cli_choose_formats((enum cli_format)s->format, s->file);
+    if (run_download(&d, &err) != 0)
         code = exit_of(&d, &err);
     if (d.export.session)
         cli_export_end(&d.export);

@@ -20,10 +20,10 @@
 /* The formats to request for a disk and for a volume of files; NULL if not acceptable. */
 struct cli_formats {
     const char *disk, *files;
+    /* A disk is saved as a raw image, although the file extension suggests something else. */
+    bool misnames_disk;
 };
-/* DC_BAD_INPUT: the file extension stands for a format that Decant does not write. */
-int cli_choose_formats(enum cli_format format, const char *file, struct cli_formats *ret,
-                       struct dc_err *err);
+struct cli_formats cli_choose_formats(enum cli_format format, const char *file);
 
 /* --- The VolumeExport: download_export.c --- */
 

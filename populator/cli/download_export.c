@@ -128,6 +128,11 @@ static int take_access(struct cli_export *e, const json_t *export, struct dc_err
                        "decant download %s --to %s.%s %s",
                        e->claim, has_files ? "files" : "a disk", e->claim, e->claim,
                        has_files ? "tar.gz" : "qcow2", e->session->scope);
+    if (!e->url && !has_files && e->formats.misnames_disk)
+        cli_notify(e->session,
+                   "warning: %s will be a raw disk image, despite its name. For another "
+                   "format, use .qcow2, .img.gz or .img.zst",
+                   e->settings->file);
     if (!e->url && e->settings->format == CLI_FORMAT_MANIFESTS &&
         !dc_json_at(export, "status.links.external"))
         cli_notify(e->session,

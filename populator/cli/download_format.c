@@ -4,7 +4,11 @@
 #include "cli/download.h"
 #include "cli/text.h"
 
-static const struct cli_formats by_option[] = {
+struct choice {
+    const char *disk, *files;
+};
+
+static const struct choice by_option[] = {
     [CLI_FORMAT_AUTO] = {"raw", "tar"},
     [CLI_FORMAT_RAW] = {"raw", NULL},
     [CLI_FORMAT_QCOW2] = {"qcow2", NULL},
@@ -19,7 +23,7 @@ static const struct cli_formats by_option[] = {
 /* The first match applies. */
 static const struct {
     const char *extensions;
-    struct cli_formats formats;
+    struct choice formats;
 } by_extension[] = {
     {".xz .txz .bz2 .tbz2 .lz4 .zip .7z .vmdk .vdi .vhd .vhdx .ova .qcow2.gz .qcow2.zst",
      {NULL, NULL}},
@@ -34,19 +38,13 @@ static const struct {
     {".zst", {"zstd", "tar.zst"}},
 };
 
-int cli_choose_formats(enum cli_format format, const char *file, struct cli_formats *ret,
-                       struct dc_err *err)
+struct cli_formats cli_choose_formats(enum cli_format format, const char *file)
 {
-    *ret = by_option[format];
-    for (size_t i = 0; format == CLI_FORMAT_AUTO && i < DC_LEN(by_extension); i++)
-        if (cli_has_extension(file, by_extension[i].extensions)) {
-            *ret = by_extension[i].formats;
-            break;
-        }
-    if (ret->disk || ret->files)
-        return 0;
-    return dc_fail(err, DC_BAD_INPUT, 0,
-                   "cannot write the format that the name %s implies. Use .img, .qcow2, .gz or "
-                   ".zst for a disk, and .tar, .tar.gz or .tar.zst for files",
-                   file);
+    for (size_t i = 0; format == CLI_FORMAT_AUTO && i < DC_LEN(by_extension); i++) {
+        const struct choice c = by_extension[i].formats;
+
+        if (cli_has_extension(file, by_extension[i].extensions))
+            return (struct cli_formats){c.disk ? c.disk : "raw", c.files, !c.disk};
+    }
+    return (struct cli_formats){by_option[format].disk, by_option[format].files, false};
 }

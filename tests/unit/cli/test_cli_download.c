@@ -56,22 +56,24 @@ static void urls(void **state)
 static void formats(void **state)
 {
     static const char *const cases[][3] = {
-        {"d.qcow2", "qcow2", ""},    {"D.IMG.GZ", "gzip", ""}, {"d.zst", "zstd", "tar.zst"},
-        {"pg.tar.gz", "", "tar.gz"}, {"d.img", "raw", ""},     {"-", "raw", "tar"},
-        {"a.gz/d", "raw", "tar"},
+        {"d.qcow2", "qcow2", ""},     {"D.IMG.GZ", "gzip", ""},
+        {"d.zst", "zstd", "tar.zst"}, {"pg.tar.gz", "raw", "tar.gz"},
+        {"d.vhd", "raw", ""},         {"d.img", "raw", ""},
+        {"-", "raw", "tar"},          {"a.gz/d", "raw", "tar"},
     };
     struct cli_formats f;
-    struct dc_err err = {0};
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        assert_int_equal(cli_choose_formats(CLI_FORMAT_AUTO, cases[i][0], &f, &err), 0);
+        f = cli_choose_formats(CLI_FORMAT_AUTO, cases[i][0]);
         assert_string_equal(f.disk ? f.disk : "", cases[i][1]);
         assert_string_equal(f.files ? f.files : "", cases[i][2]);
     }
-    assert_int_equal(cli_choose_formats(CLI_FORMAT_RAW, "d.vmdk", &f, &err), 0);
+    f = cli_choose_formats(CLI_FORMAT_RAW, "d.vmdk");
     assert_string_equal(f.disk, "raw");
-    assert_int_equal(cli_choose_formats(CLI_FORMAT_AUTO, "d.qcow2.gz", &f, &err), -1);
+    assert_false(f.misnames_disk);
+    assert_false(cli_choose_formats(CLI_FORMAT_AUTO, "d.img").misnames_disk);
+    assert_true(cli_choose_formats(CLI_FORMAT_AUTO, "d.qcow2.gz").misnames_disk);
 }
 
 /* --- The file --- */
