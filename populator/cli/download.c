@@ -265,7 +265,7 @@ static int print_report(const struct download *d, struct dc_err *err)
     } else if (d->s->format == CLI_FORMAT_MANIFESTS) {
         text =
             dc_asprintf("%s: apply it on the other cluster, before VolumeExport %s expires\n",
-                        d->target.path, d->export.claim);
+                        d->target.path, d->export.name);
     } else {
         text = dc_asprintf("%s: %s in %.1f s, verified\n", d->target.path,
                            dc_size_text(d->target.size, size), seconds);

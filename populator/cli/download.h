@@ -31,12 +31,13 @@ struct cli_export {
     struct cli_session *session;
     const struct cli_settings *settings;
     const char *ns, *claim; /* borrowed */
+    char name[254];         /* of the VolumeExport */
     struct cli_formats formats;
     bool made;              /* by this run */
     char *url, *token, *ca; /* once it is ready; ca NULL: the system's */
 };
 
-/* Find the export that has the claim's name, or make it. */
+/* Find or create an export named after the PVC, or PVC-download if that name has another use. */
 int cli_export_find(struct cli_export *e, struct dc_err *err);
 /* Wait until it can be downloaded, until until_ns, then DC_TIMEOUT. What it waits for is reported on standard error. */
 int cli_export_await(struct cli_export *e, uint64_t until_ns, struct dc_err *err);

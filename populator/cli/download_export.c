@@ -35,7 +35,7 @@ static json_t *make_export(const struct cli_export *e)
 {
     return json_pack("{ss ss s{ss ss} s{s{ss ss}}}", "apiVersion",
                      DC_PROTECTION_GROUP "/v1alpha1", "kind", "VolumeExport", "metadata",
-                     "name", e->claim, "namespace", e->ns, "spec", "source", "kind",
+                     "name", e->name, "namespace", e->ns, "spec", "source", "kind",
                      "PersistentVolumeClaim", "name", e->claim);
 }
 
@@ -45,47 +45,68 @@ static enum cli_progress check_not_deleting(void *arg, struct dc_buf *state, str
     struct cli_export *e = arg;
     dc_autojson json_t *export = NULL;
 
-    if (cli_get_optional(e->session, DC_KUBE_VOLUMEEXPORT, e->claim, &export, err) != 0)
+    if (cli_get_optional(e->session, DC_KUBE_VOLUMEEXPORT, e->name, &export, err) != 0)
         return CLI_FAILED;
     (void)dc_buf_adds(state, "waiting for the previous VolumeExport to be deleted");
     return dc_json_is_deleting(export) ? CLI_WAITS : CLI_DONE;
 }
 
-int cli_export_find(struct cli_export *e, struct dc_err *err)
+static int read_export(struct cli_export *e, json_t **ret, struct dc_err *err)
 {
     const uint64_t until_ns = dc_clock_ns() + e->settings->patience_s * DC_NS_PER_S;
+
+    if (cli_get_optional(e->session, DC_KUBE_VOLUMEEXPORT, e->name, ret, err) != 0)
+        return -1;
+    if (!dc_json_is_deleting(*ret))
+        return 0;
+    json_decref(dc_steal(*ret));
+    if (cli_wait(e->session, check_not_deleting, e, until_ns, err) != CLI_DONE)
+        return -1;
+    return cli_get_optional(e->session, DC_KUBE_VOLUMEEXPORT, e->name, ret, err);
+}
+
+/* Why this download cannot use the export, or NULL. */
+static const char *find_mismatch(const struct cli_export *e, const json_t *export)
+{
+    if (dc_json_at(export, "spec.destination"))
+        return "pushes its data to a destination, and has no download links";
+    if (dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot"))
+        return e->settings->format == CLI_FORMAT_MANIFESTS
+                   ? NULL
+                   : "may have several volumes; use the URLs in its status, or --format "
+                     "manifests";
+    return !export || dc_json_text_is(export, "spec.source.name", e->claim)
+               ? NULL
+               : "exports another volume";
+}
+
+int cli_export_find(struct cli_export *e, struct dc_err *err)
+{
     dc_autojson json_t *found = NULL, *body = NULL;
-    enum dc_kube_answer got = cli_get(e->session, DC_KUBE_VOLUMEEXPORT, e->claim, &found, err);
 
-    if (dc_json_is_deleting(found)) {
+    (void)snprintf(e->name, sizeof e->name, "%s", e->claim);
+    if (read_export(e, &found, err) != 0)
+        return -1;
+    if (find_mismatch(e, found) &&
+        cli_require_object(e->session, DC_KUBE_PVC, e->claim, &(struct dc_err){0}) == 0) {
         json_decref(dc_steal(found));
-        if (cli_wait(e->session, check_not_deleting, e, until_ns, err) != CLI_DONE)
+        (void)snprintf(e->name, sizeof e->name, "%.240s-download", e->claim);
+        if (read_export(e, &found, err) != 0)
             return -1;
-        got = cli_get(e->session, DC_KUBE_VOLUMEEXPORT, e->claim, &found, err);
     }
-    const bool is_of_workload = dc_json_text_is(found, "spec.source.kind", "WorkloadSnapshot");
-
-    if (got == DC_KUBE_DONE && !is_of_workload &&
-        !dc_json_text_is(found, "spec.source.name", e->claim))
-        return dc_fail(err, DC_PRECONDITION, 0,
-                       "VolumeExport %s/%s exports PVC %s; delete it first", e->ns, e->claim,
-                       dc_json_text_or_empty(found, "spec.source.name"));
-    if (is_of_workload && e->settings->format != CLI_FORMAT_MANIFESTS)
-        return dc_fail(
-            err, DC_PRECONDITION, 0,
-            "VolumeExport %s/%s may have several volumes; use the URLs in its status, "
-            "or --format manifests",
-            e->ns, e->claim);
-    if (got != DC_KUBE_NOT_FOUND)
-        return got == DC_KUBE_DONE ? 0 : -1;
-    dc_err_clear(err);
+    const char *mismatch = find_mismatch(e, found);
+    if (mismatch)
+        return dc_fail(err, DC_PRECONDITION, 0, "VolumeExport %s/%s %s", e->ns, e->name,
+                       mismatch);
+    if (found)
+        return 0;
     if (cli_require_object(e->session, DC_KUBE_PVC, e->claim, err) != 0)
         return -1;
     body = make_export(e);
     if (!body)
         return dc_fail(err, DC_NO_MEMORY, 0, "export");
-    got = ask_api(e, DC_KUBE_CREATE, DC_KUBE_VOLUMEEXPORT, NULL, body, &found, err);
-    e->made = got == DC_KUBE_DONE;
+    e->made = ask_api(e, DC_KUBE_CREATE, DC_KUBE_VOLUMEEXPORT, NULL, body, &found, err) ==
+              DC_KUBE_DONE;
     return e->made ? 0 : -1;
 }
 
@@ -173,7 +194,7 @@ static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc
     struct cli_export *e = arg;
     dc_autojson json_t *export = NULL;
 
-    if (cli_get(e->session, DC_KUBE_VOLUMEEXPORT, e->claim, &export, err) != DC_KUBE_DONE)
+    if (cli_get(e->session, DC_KUBE_VOLUMEEXPORT, e->name, &export, err) != DC_KUBE_DONE)
         return CLI_FAILED;
     if (dc_json_has_condition(export, "Ready")) {
         print_left_out(e, export);
@@ -183,7 +204,7 @@ static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc
         (void)dc_fail(err, DC_PRECONDITION, 0,
                       "VolumeExport %s has expired. Try again after running: kubectl delete "
                       "volumeexport %s %s",
-                      e->claim, e->claim, e->session->scope);
+                      e->name, e->name, e->session->scope);
         return CLI_FAILED;
     }
     cli_describe_condition(cli_get_condition(export, "Ready"), state);
@@ -204,9 +225,9 @@ void cli_export_end(struct cli_export *e)
         cli_set_unfinished(e->session,
                            "VolumeExport %s remains until it expires. Run the same command to "
                            "continue, or cancel with:\n  kubectl delete volumeexport %s %s\n",
-                           e->claim, e->claim, e->session->scope);
+                           e->name, e->name, e->session->scope);
     else if (e->made)
-        (void)ask_api(e, DC_KUBE_DELETE, DC_KUBE_VOLUMEEXPORT, e->claim, NULL, &deleted,
+        (void)ask_api(e, DC_KUBE_DELETE, DC_KUBE_VOLUMEEXPORT, e->name, NULL, &deleted,
                       &ignored);
     free_access(e);
 }

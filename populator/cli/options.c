@@ -261,7 +261,7 @@ static const struct command {
     {"decant download", "Save the contents of a PVC to a local file.", cli_download,
      WORD(claim, "PVC",
           .help = "PVC to download. No pod may use it. Unless a VolumeExport with this name "
-                  "exists, a temporary one is created."),
+                  "serves it, a temporary one is created."),
      .options = {&to_file, &format, GATEWAY, &ns, CLUSTER}},
     {"decant status", "Show what is in progress, waiting or failing.", cli_status,
      WORD(claim, "PVC", .optional = true, .help = "Show only this PVC."),
