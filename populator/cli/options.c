@@ -106,7 +106,7 @@ OPTION(key_secret, key_secret, STRING, "key-secret", "SECRET",
        .help = "Encrypt the backups with the age identity in this Secret.");
 OPTION(keep, keep, U64, "keep", "N", .min = 1, .max = INT32_MAX,
        .help = "Number of backups to keep, or of snapshots if there is no --to. Default: that "
-               "of the field snapshotsToKeep.");
+               "of the field snapshotsToKeep. With --to, the cluster keeps 3 snapshots.");
 OPTION(name, name, STRING, "name", "NAME",
        .help = "Name of the new object. Default: derived from the argument.");
 OPTION(to_workload, target, STRING, "to", "KIND/NAME",

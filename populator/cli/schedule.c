@@ -13,6 +13,9 @@
 
 #define UNSUPPORTED "Backups without CSI snapshots are not supported"
 
+/* The snapshots to keep in the cluster when a bucket has the backups. */
+#define LOCAL_SNAPSHOTS 3
+
 struct schedule {
     struct cli_session session;
     const char *name;
@@ -116,9 +119,11 @@ static int check_cluster(struct cli_session *s, struct dc_err *err)
 
 static json_t *make_snapshot_spec(const struct cli_settings *s, const json_t *source)
 {
+    const json_int_t keep = s->url ? LOCAL_SNAPSHOTS : (json_int_t)s->keep;
+
     return json_pack("{s{sO ss ss* so*}}", "spec", "source", source, "schedule", s->cron,
                      "timeZone", s->time_zone, "snapshotsToKeep",
-                     s->keep > 0 && !s->url ? json_integer((json_int_t)s->keep) : NULL);
+                     keep > 0 ? json_integer(keep) : NULL);
 }
 
 static json_t *make_export_spec(const struct cli_settings *s, const char *name)
