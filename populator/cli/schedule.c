@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/err.h"
 #include "base/text/text.h"
 #include "cli/commands.h"
 #include "cli/manifests.h"
@@ -152,6 +153,57 @@ static bool contains_fields(const json_t *stored, json_t *wanted)
     return json_is_object(wanted) || json_equal(stored, wanted);
 }
 
+/* The fields of the spec that the options would change. */
+static json_t *find_changes(const struct schedule *c, struct cli_manifest m,
+                            const json_t *stored)
+{
+    json_t *changes = json_object(), *value;
+    const char *key;
+
+    json_object_foreach (json_object_get(m.object, "spec"), key, value)
+        if (!contains_fields(json_object_get(json_object_get(stored, "spec"), key), value))
+            (void)json_object_set(changes, key, value);
+    /* A default must not delete the snapshots of an existing schedule. */
+    if (m.kind == DC_KUBE_WORKLOADSNAPSHOT && c->session.settings->url)
+        (void)json_object_del(changes, "snapshotsToKeep");
+    return changes;
+}
+
+/* A change can delete backups, and the user may have meant a second schedule, so it is only suggested. */
+static int check_existing(const struct schedule *c, struct cli_manifest m, const json_t *stored,
+                          struct dc_err *err)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(m.kind);
+    dc_autojson json_t *changes = find_changes(c, m, stored);
+    dc_autofree char *patch = changes ? dc_json_text(changes) : NULL;
+    const bool moves = json_object_get(changes, "destination") != NULL;
+    const bool is_unrelated =
+        json_object_get(changes, "source") ||
+        !(dc_json_at(stored, "spec.schedule") || dc_json_at(stored, "spec.destination"));
+
+    if (!patch)
+        return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
+    if (dc_json_is_deleting(stored))
+        return dc_fail(err, DC_EXISTS, 0, "%s %s is being deleted. Try again when it is gone",
+                       r->kind, c->name);
+    if (json_object_size(changes) == 0)
+        return 0;
+    (void)dc_fail(err, DC_EXISTS, 0, "%s %s already exists with different settings. ", r->kind,
+                  c->name);
+    if (is_unrelated || (moves && json_array_size(dc_json_at(stored, "status.snapshots")) > 0))
+        dc_err_append(err, "Choose another --name to create a second schedule");
+    else if (moves)
+        dc_err_append(err,
+                      "It has no backups. To replace it, first run: kubectl delete %s %s %s",
+                      r->plural, c->name, c->session.scope);
+    else
+        dc_err_append(
+            err,
+            "To change them, first run: kubectl patch %s %s %s --type=merge -p '{\"spec\":%s}'",
+            r->plural, c->name, c->session.scope, patch);
+    return -1;
+}
+
 /* Validate all objects first, so that a rejected export does not leave a schedule without backups. */
 static int create_objects(struct schedule *c, struct dc_err *err)
 {
@@ -166,14 +218,8 @@ static int create_objects(struct schedule *c, struct dc_err *err)
             (!stored && cli_validate_manifest(s, m, err) != 0))
             return -1;
         exists[i] = stored != NULL;
-        if (stored && (dc_json_is_deleting(stored) ||
-                       !contains_fields(json_object_get(stored, "spec"),
-                                        json_object_get(m.object, "spec"))))
-            return dc_fail(err, DC_EXISTS, 0, "%s %s %s. Set --name to create another schedule",
-                           dc_kube_resource(m.kind)->kind, c->name,
-                           dc_json_is_deleting(stored)
-                               ? "is being deleted"
-                               : "already exists with different settings");
+        if (stored && check_existing(c, m, stored, err) != 0)
+            return -1;
     }
     cli_set_unfinished(s,
                        "The schedule may be incomplete. Run the same command to continue.\n");
@@ -184,6 +230,18 @@ static int create_objects(struct schedule *c, struct dc_err *err)
         s, "Schedule %s remains active. To check on it:\n  kubectl decant status %s\n", c->name,
         s->scope);
     return 0;
+}
+
+/* The status of an export has no field that tells an unknown CA from other denials. */
+static void report_cause(const struct cli_session *s, const json_t *condition)
+{
+    const struct cli_settings *o = s->settings;
+
+    cli_notify(s, "%s", dc_json_text_or_empty(condition, "message"));
+    if (dc_json_text_is(condition, "reason", "AccessDenied") && !o->ca_config_map && o->url &&
+        strstr(o->url, "https://"))
+        cli_notify(
+            s, "if the server uses a private CA, provide its certificate with --ca-config-map");
 }
 
 static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc_err *err)
@@ -203,7 +261,7 @@ static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc
             stalled = busy;
         if (stalled) {
             c->code = COPY_EXIT_WRONG;
-            cli_notify(&c->session, "%s", dc_json_text_or_empty(stalled, "message"));
+            report_cause(&c->session, stalled);
             (void)dc_fail(err, DC_PRECONDITION, 0,
                           "%s %s is failing, and keeps retrying. To start over with other "
                           "options, first run: kubectl delete %s %s %s",
