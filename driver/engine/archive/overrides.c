@@ -21,8 +21,8 @@ static bool is_selected(struct overrides *o, const char *path, bool is_directory
     if (!path[0] || (!w->include && !w->exclude))
         return true;
     (void)snprintf(name, sizeof name, "%s%s", path, is_directory ? "/" : "");
-    const uint64_t in = patterns_match(w->include, name),
-                   out = patterns_match(w->exclude, name);
+    const uint64_t in = patterns_match_tree(w->include, name),
+                   out = patterns_match_tree(w->exclude, name);
     o->included |= in;
     o->excluded |= out;
     return out == 0 && (in != 0 || is_directory || !w->include || !w->include[0]);
@@ -94,8 +94,7 @@ int overrides_adjust_parents(struct overrides *o, struct tree *t, const char *pa
 
 int overrides_check_patterns(const struct overrides *o, struct dc_err *err)
 {
-    if (patterns_require_matches(o->wanted->include, o->included, "include", err) != 0 ||
-        patterns_require_matches(o->wanted->exclude, o->excluded, "exclude", err) != 0)
+    if (patterns_require_matches(o->wanted->include, o->included, "include", err) != 0)
         return -1;
     if (!o->has_file && (o->included | o->excluded) != 0)
         return dc_fail(err, DC_NOT_FOUND, 0, "the patterns leave no file; exclude less");

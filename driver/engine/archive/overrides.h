@@ -19,5 +19,5 @@ bool overrides_select_entry(struct overrides *o, const char *path, struct archiv
 /* Adjust the directories that lead to path, because an archive need not have entries for them. */
 int overrides_adjust_parents(struct overrides *o, struct tree *t, const char *path,
                              struct dc_err *err);
-/* After the last entry. DC_NOT_FOUND: a pattern matched nothing, or no file is left. */
+/* After the last entry. DC_NOT_FOUND: an include pattern matched nothing, or no file is left. */
 int overrides_check_patterns(const struct overrides *o, struct dc_err *err);

@@ -22,8 +22,7 @@ int patterns_validate(const char *const *patterns, struct dc_err *err)
     return 0;
 }
 
-/* The rules are those of the Hugging Face client's allow_patterns. */
-uint64_t patterns_match(const char *const *patterns, const char *name)
+static uint64_t match_each(const char *const *patterns, const char *name, int flags)
 {
     char below[PATH_MAX];
     uint64_t bits = 0;
@@ -31,13 +30,26 @@ uint64_t patterns_match(const char *const *patterns, const char *name)
     for (size_t i = 0; patterns && patterns[i]; i++) {
         const char *pattern = patterns[i];
 
-        if (dc_ends_with(pattern, "/")) {
+        if (dc_starts_with(pattern, "./") && !dc_starts_with(name, "./"))
+            pattern += 2;
+        if (dc_ends_with(patterns[i], "/")) {
             (void)snprintf(below, sizeof below, "%s*", pattern);
             pattern = below;
         }
-        bits |= (uint64_t)(fnmatch(pattern, name, FNM_NOESCAPE) == 0) << i;
+        bits |= (uint64_t)(fnmatch(pattern, name, FNM_NOESCAPE | flags) == 0) << i;
     }
     return bits;
+}
+
+/* The rules are those of the Hugging Face client's allow_patterns. */
+uint64_t patterns_match(const char *const *patterns, const char *name)
+{
+    return match_each(patterns, name, 0);
+}
+
+uint64_t patterns_match_tree(const char *const *patterns, const char *name)
+{
+    return match_each(patterns, name, FNM_LEADING_DIR);
 }
 
 int patterns_require_matches(const char *const *patterns, uint64_t bits, const char *purpose,
