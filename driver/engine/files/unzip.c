@@ -16,6 +16,7 @@
 #include "archive/tar_header.h"
 #include "base/num.h"
 #include "base/system/files.h"
+#include "base/text/json.h"
 #include "wrapper/zip.h"
 
 /* Offsets in a central directory header, and the values of its host field. */
@@ -209,6 +210,31 @@ static int read_record(struct unzip *z, struct dc_err *err)
     return 0;
 }
 
+/* A name that is not UTF-8 is in code page 437: APPNOTE.TXT, appendix D. */
+static int decode_dos_name(char path[PATH_MAX], struct dc_err *err)
+{
+    static const char upper_half[128][4] = {
+        "Ç", "ü", "é", "â", "ä", "à", "å", "ç", "ê", "ë", "è", "ï", "î", "ì", "Ä", "Å",
+        "É", "æ", "Æ", "ô", "ö", "ò", "û", "ù", "ÿ", "Ö", "Ü", "¢", "£", "¥", "₧", "ƒ",
+        "á", "í", "ó", "ú", "ñ", "Ñ", "ª", "º", "¿", "⌐", "¬", "½", "¼", "¡", "«", "»",
+        "░", "▒", "▓", "│", "┤", "╡", "╢", "╖", "╕", "╣", "║", "╗", "╝", "╜", "╛", "┐",
+        "└", "┴", "┬", "├", "─", "┼", "╞", "╟", "╚", "╔", "╩", "╦", "╠", "═", "╬", "╧",
+        "╨", "╤", "╥", "╙", "╘", "╒", "╓", "╫", "╪", "┘", "┌", "█", "▄", "▌", "▐", "▀",
+        "α", "ß", "Γ", "π", "Σ", "σ", "µ", "τ", "Φ", "Θ", "Ω", "δ", "∞", "φ", "ε", "∩",
+        "≡", "±", "≥", "≤", "⌠", "⌡", "÷", "≈", "°", "∙", "·", "√", "ⁿ", "²", "■", "\xc2\xa0"};
+    dc_autojson json_t *as_utf8 = json_string(path);
+    dc_autobuf struct dc_buf name = DC_BUF(PATH_MAX - 1);
+
+    if (as_utf8)
+        return 0;
+    for (const uint8_t *c = (const uint8_t *)path; *c; c++)
+        (void)(*c < 128 ? dc_buf_add(&name, c, 1) : dc_buf_adds(&name, upper_half[*c - 128]));
+    if (name.failed || !name.data)
+        return dc_fail(err, DC_BAD_INPUT, 0, "its name is too long");
+    *(char *)mempcpy(path, name.data, name.len) = '\0';
+    return 0;
+}
+
 static int convert_entry(struct unzip *z, struct dc_err *err)
 {
     const size_t name_len = dc_le16(z->in + AT_NAME_LENGTH);
@@ -221,6 +247,8 @@ static int convert_entry(struct unzip *z, struct dc_err *err)
     *(char *)mempcpy(path, z->in + ZIP_CENTRAL_BYTES, name_len) = '\0';
     for (char *c = path; z->in[AT_HOST] == HOST_DOS && (c = strchr(c, '\\'));)
         *c = '/';
+    if (z->in[AT_HOST] == HOST_DOS && decode_dos_name(path, err) != 0)
+        return -1;
     struct dc_tar_entry e = {
         .path = path,
         .mode = convert_mode(z->in, path),
