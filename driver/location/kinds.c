@@ -20,6 +20,11 @@ static int parse_web(const char *text, struct dc_location *ret, struct dc_err *e
     if (dc_url_parse(text, &url, err) != 0)
         return -1;
     memcpy(ret->name, url.name, sizeof ret->name);
+    /* Scripts read this name from JSON output, where it has no port. */
+    char *path = strchrnul(ret->name, '/');
+    char *port = memrchr(ret->name, ':', (size_t)(path - ret->name));
+    if (port && path[-1] != ']')
+        memmove(port, path, strlen(path) + 1);
     return 0;
 }
 

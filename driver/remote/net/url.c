@@ -81,7 +81,9 @@ static int url_describe(CURLU *u, struct dc_url *url, struct dc_err *err)
         return dc_fail(err, DC_NO_MEMORY, 0, "url");
     for (char *c = url->origin; *c; c++)
         *c = (char)tolower((unsigned char)*c);
-    snprintf(url->name, sizeof url->name, "%s%s", host, path ? path : "");
+    const bool shows_port = port && strcmp(port, url->https ? "443" : "80") != 0;
+    snprintf(url->name, sizeof url->name, "%s%s%s%s", host, shows_port ? ":" : "",
+             shows_port ? port : "", path ? path : "");
     return 0;
 }
 

@@ -336,7 +336,7 @@ static void failures_have_kinds_and_texts(void **state)
         fetch_wait(&f);
         assert_int_equal(f.err.kind, DC_REMOTE);
         assert_non_null(strstr(f.err.msg, text[i]));
-        assert_non_null(strstr(f.err.msg, "127.0.0.1/x"));
+        assert_non_null(strstr(f.err.msg, t_server_url(s, "/x") + strlen("http://")));
         assert_null(strstr(f.err.msg, "secret"));
     }
     snprintf(gone, sizeof gone, "%s", t_server_url(s, "/x"));
