@@ -163,6 +163,7 @@ static enum step judge_answer(struct upload *u, const struct cli_gateway_reply *
     if (passes)
         return STEP_AGAIN;
     (void)dc_fail(err, kind == DC_OK ? DC_REMOTE : kind, 0, "%s", text);
+    cli_upload_advise_on_space(&u->awaited, err);
     return STEP_FAILED;
 }
 

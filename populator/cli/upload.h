@@ -69,6 +69,7 @@ struct cli_upload_claim {
     char *url, *token, *ca; /* as last read; ca NULL: the system's           */
     json_t *observed;       /* the Upload as it was then                         */
     bool filled;            /* the PVC already contains its data */
+    bool has_data;          /* the PVC had its volume or its data when it was found */
     enum cli_content content;
     struct cli_new_pvc pvc; /* the PVC to create, unless claim_uid is set */
 };
@@ -92,6 +93,8 @@ int cli_upload_claim_create(struct cli_upload_claim *a, struct dc_err *err);
  */
 enum cli_awaits cli_upload_claim_ready(struct cli_upload_claim *a, uint64_t until_ns,
                                        struct dc_err *err);
+/* If the gateway has rejected the data for lack of space, add the remedy to err. */
+void cli_upload_advise_on_space(const struct cli_upload_claim *a, struct dc_err *err);
 /* Does the Upload say that this file has been begun? And say it. Failing to is ignored. */
 bool cli_upload_claim_begun(const struct cli_upload_claim *a, const char *mark);
 void cli_upload_claim_note(struct cli_upload_claim *a, const char *mark);

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/err.h"
 #include "base/num.h"
 #include "base/text/base64.h"
 #include "base/text/buf.h"
@@ -18,6 +19,7 @@
 #include "cli/claims.h"
 #include "cli/content.h"
 #include "cli/manifests.h"
+#include "cli/stale_failure.h"
 #include "cli/wait.h"
 #include "kube/object.h"
 #include "kube/plugin.h"
@@ -85,6 +87,91 @@ static int check_claim(const struct cli_upload_claim *a, const json_t *claim,
     return 0;
 }
 
+/* Whether the Upload is deleted with the PVC, like those that this command creates. */
+static bool is_upload_owned(const struct cli_upload_claim *a)
+{
+    return a->claim_uid && dc_json_find(dc_json_at(a->observed, "metadata.ownerReferences"),
+                                        "uid", a->claim_uid);
+}
+
+/* Deletion is suggested only for a PVC that is empty, and that this command can create again. */
+static void advise_new_claim(const struct cli_upload_claim *a, const char *change,
+                             struct dc_err *err)
+{
+    if (!a->has_data && is_upload_owned(a))
+        dc_err_append(err, ". To start over with %s, first run: kubectl delete pvc %s %s",
+                      change, a->claim, a->session->scope);
+    else
+        dc_err_append(err, ". To start over with %s, choose another name for --to", change);
+}
+
+void cli_upload_advise_on_space(const struct cli_upload_claim *a, struct dc_err *err)
+{
+    if (err->kind == DC_NO_SPACE)
+        advise_new_claim(a, "a larger --size", err);
+}
+
+static bool have_patterns_failed(const struct cli_upload_claim *a, const json_t *population)
+{
+    return !a->has_data && is_upload_owned(a) && dc_json_at(a->observed, "spec.files") &&
+           dc_json_text_is(population, "status.phase", "Failed") &&
+           dc_json_text_is(cli_get_condition(population, "Populated"), "reason",
+                           "SourceNotFound");
+}
+
+/* Decant reads the spec of an Upload again only after a failure. */
+static int correct_patterns(struct cli_upload_claim *a, struct dc_err *err)
+{
+    dc_autojson json_t *population = NULL, *wanted = cli_upload_make_source(a);
+    char now[DC_RFC3339_SIZE];
+
+    (void)get_object(a, DC_KUBE_POPULATION, a->claim, &population, &(struct dc_err){0});
+    if (!have_patterns_failed(a, population) || a->content == CLI_CONTENT_IMAGE)
+        return 0;
+    json_t *spec = json_object_get(wanted, "spec");
+    dc_autojson json_t *patch =
+        json_pack("[{ss ss ss} {ss ss sO}]", "op", "test", "path", "/metadata/uid", "value",
+                  dc_uid(a->observed), "op", "replace", "path", "/spec", "value", spec);
+    const struct dc_kube_request request = {.verb = DC_KUBE_JSON_PATCH,
+                                            .ref = {DC_KUBE_UPLOAD, a->ns, a->upload, NULL},
+                                            .body = patch};
+    const int64_t generation = dc_json_int(a->observed, "metadata.generation");
+
+    if (!patch)
+        return no_memory(err);
+    json_decref(dc_steal(a->observed));
+    if (cli_ask_one(a->session, &request, &a->observed, err) != DC_KUBE_DONE)
+        return -1;
+    dc_clock_rfc3339(dc_clock_wall_ms(), true, now);
+    if (dc_json_int(a->observed, "metadata.generation") != generation)
+        cli_notify(a->session, "Upload %s updated", a->upload);
+    else if (cli_patch_object(
+                 a->session, DC_KUBE_PVC, a->claim,
+                 json_pack("{s{s{ss}}}", "metadata", "annotations", DC_NOTE_RETRY, now),
+                 err) != 0)
+        return -1;
+    (void)cli_skip_stale_failure(a->session, err);
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+static void warn_of_ignored_options(const struct cli_upload_claim *a, const json_t *claim)
+{
+    const struct cli_settings *s = a->settings;
+    const bool is_block = dc_json_text_is(claim, "spec.volumeMode", "Block");
+    char front[DC_CLASS_NAME_SIZE];
+
+    dc_front_name(s->storage_class ? s->storage_class : "", front);
+    if (s->size > dc_json_quantity(claim, "spec.resources.requests.storage") ||
+        (s->volume_mode != CLI_MODE_AUTO && is_block != (s->volume_mode == CLI_MODE_BLOCK)) ||
+        (s->storage_class &&
+         !dc_json_text_is(claim, "spec.storageClassName", s->storage_class) &&
+         !dc_json_text_is(claim, "spec.storageClassName", front)))
+        cli_notify(a->session,
+                   "warning: PVC %s already exists, and keeps its size (%s), volume mode and "
+                   "StorageClass",
+                   a->claim, dc_json_text_or_empty(claim, "spec.resources.requests.storage"));
+}
+
 /* What it must be is what was asked for: it was fixed when the claim was begun. */
 static int check_upload(const struct cli_upload_claim *a, const json_t *upload,
                         struct dc_err *err)
@@ -94,13 +181,17 @@ static int check_upload(const struct cli_upload_claim *a, const json_t *upload,
     dc_autojson json_t *wanted = cli_upload_make_source(a);
     const bool lacks_archive = a->content != CLI_CONTENT_IMAGE &&
                                !dc_json_text_is(upload, "spec.contentType", "archive");
+    const json_t *files = dc_json_at(upload, "spec.files");
+    const bool compares_files =
+        cli_has_file_options(a->settings) || (files && is_upload_owned(a));
     if (lacks_archive ||
-        (cli_has_file_options(a->settings) &&
-         !json_equal(dc_json_at(upload, "spec.files"), dc_json_at(wanted, "spec.files"))))
-        return dc_fail(
-            err, DC_PRECONDITION, 0,
-            "Upload %s already exists, and %s. Choose another name for --to", a->upload,
-            lacks_archive ? "expects a disk image" : "has another owner or other patterns");
+        (compares_files && !json_equal(files, dc_json_at(wanted, "spec.files")))) {
+        (void)dc_fail(err, DC_PRECONDITION, 0, "Upload %s already exists, and %s", a->upload,
+                      lacks_archive ? "expects a disk image"
+                                    : "has another owner or other patterns");
+        advise_new_claim(a, "these options", err);
+        return -1;
+    }
     if (a->checksum && strcasecmp(has, a->checksum) != 0)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "Upload %s/%s %s%s, and this file is %s; it cannot be changed any more: "
@@ -125,7 +216,12 @@ int cli_upload_claim_find(struct cli_upload_claim *a, struct dc_err *err)
     if (!a->settings->dry_run &&
         cli_get_optional(a->session, DC_KUBE_UPLOAD, a->upload, &a->observed, err) != 0)
         return -1;
-    return claim ? 0 : cli_await_orphan(a->session, DC_KUBE_UPLOAD, &a->observed, err);
+    if (!claim)
+        return cli_await_orphan(a->session, DC_KUBE_UPLOAD, &a->observed, err);
+    a->has_data = dc_json_str(claim, "spec.volumeName") ||
+                  dc_json_text_is(cli_get_condition(a->observed, "Ready"), "reason", "Filled");
+    warn_of_ignored_options(a, claim);
+    return 0;
 }
 
 static int create_claim(struct cli_upload_claim *a, struct dc_err *err)
@@ -145,7 +241,8 @@ static int create_claim(struct cli_upload_claim *a, struct dc_err *err)
 
 int cli_upload_claim_create(struct cli_upload_claim *a, struct dc_err *err)
 {
-    if ((a->observed && check_upload(a, a->observed, err) != 0) ||
+    if ((a->observed &&
+         (correct_patterns(a, err) != 0 || check_upload(a, a->observed, err) != 0)) ||
         (!a->claim_uid && create_claim(a, err) != 0))
         return -1;
     if (a->observed || a->settings->dry_run)
@@ -238,8 +335,12 @@ static enum cli_progress check_bound(void *arg, struct dc_buf *state, struct dc_
     a->failed = cli_claim_failed(&c);
     if (a->failed)
         (void)dc_buf_addf(state, "%s: ", c.reason);
-    (void)dc_buf_adds(state,
-                      a->filled && !a->failed ? "waiting for the PVC to be bound" : c.message);
+    if (have_patterns_failed(a, population))
+        (void)dc_buf_addf(state, "%s. Correct the patterns, and run the command again",
+                          dc_json_text_or_empty(population, "status.error.message"));
+    else
+        (void)dc_buf_adds(state, a->filled && !a->failed ? "waiting for the PVC to be bound"
+                                                         : c.message);
     return CLI_WAITS;
 }
 
