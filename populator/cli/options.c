@@ -185,6 +185,8 @@ OPTION(device_nodes, device_nodes, FLAG, "device-nodes", NULL,
                "archive that contains any.");
 
 /* Transfers through the gateway. */
+OPTION(file_name, file_name, STRING, "file-name", "NAME",
+       .help = "Store the file or standard input unchanged, as a file with this name.");
 OPTION(gateway_url, url, STRING, "url", "URL",
        .help = "URL of decant-gateway, such as https://upload.example.org. Default: the URL in "
                "the Upload, or a port-forward if that cannot be reached.");
@@ -257,7 +259,8 @@ static const struct command {
      WORD(file, "FILE",
           .help = "Disk image, block device, archive, directory or ordinary file; or - for "
                   "standard input, which is buffered in $TMPDIR."),
-     .options = {NEW_PVC, CONTENT, &upload_checksum, &gateway_url, GATEWAY, &ns, CLUSTER}},
+     .options = {NEW_PVC, CONTENT, &file_name, &upload_checksum, &gateway_url, GATEWAY, &ns,
+                 CLUSTER}},
     {"decant download", "Save the contents of a PVC to a local file.", cli_download,
      WORD(claim, "PVC",
           .help = "PVC to download. No pod may use it. Unless a VolumeExport with this name "

@@ -34,6 +34,7 @@ struct cli_settings {
     bool no_wait, waits_for_consumer;
     const char *secret, *ca_config_map; /* import, schedule */
     const char *owner;                  /* import, upload */
+    const char *file_name;              /* upload */
     struct dc_opt_list include, exclude;
     const char *source_ns;                     /* clone */
     const char *cron, *time_zone, *key_secret; /* schedule */

@@ -11,6 +11,7 @@
 #include "cli/commands.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -312,6 +313,23 @@ static int print_report(const struct upload *u, struct dc_err *err)
     return text ? cli_print(text, err) : dc_fail(err, DC_NO_MEMORY, 0, "report");
 }
 
+static int check_file_name(const struct cli_settings *s, mode_t type, struct dc_err *err)
+{
+    const char *name = s->file_name;
+
+    if (!name && S_ISFIFO(type) && s->content == CLI_CONTENT_FILES)
+        return dc_fail(err, DC_BAD_INPUT, 0, "data from a pipe has no name. Set --file-name");
+    if (!name)
+        return 0;
+    if (S_ISDIR(type) || s->content == CLI_CONTENT_IMAGE || s->content == CLI_CONTENT_ARCHIVE)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--file-name applies only to a single file that is stored unchanged");
+    if (!name[strspn(name, ".")] || strchr(name, '/') || strlen(name) > NAME_MAX)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--file-name must be a name without a directory, such as dump.sql");
+    return 0;
+}
+
 /* A missing file is reported before the cluster is contacted. */
 static int open_source_and_session(struct upload *u, struct dc_err *err)
 {
@@ -325,9 +343,8 @@ static int open_source_and_session(struct upload *u, struct dc_err *err)
             u->s, S_ISDIR(st.st_mode) ? CLI_CONTENT_ARCHIVE : (enum cli_content)u->s->content,
             err) != 0)
         return -1;
-    if (S_ISFIFO(st.st_mode) && u->s->content == CLI_CONTENT_FILES)
-        return dc_fail(err, DC_BAD_INPUT, 0,
-                       "--content files needs a file name. Save the data to a file first");
+    if (check_file_name(u->s, st.st_mode, err) != 0)
+        return -1;
     u->code = COPY_EXIT_SOURCE;
     const bool is_directory = S_ISDIR(st.st_mode) && u->s->content != CLI_CONTENT_IMAGE;
     if (!is_directory && !S_ISFIFO(st.st_mode) &&
@@ -337,8 +354,10 @@ static int open_source_and_session(struct upload *u, struct dc_err *err)
     if (cli_session_open(&u->session, u->s, err) != 0)
         return -1;
     if (u->image.fd >= 0 || (is_directory ? cli_upload_open_directory : cli_upload_open_stream)(
-                                &u->session, path, &u->image, err) == 0)
+                                &u->session, path, &u->image, err) == 0) {
+        u->image.is_stream = S_ISFIFO(st.st_mode);
         return 0;
+    }
     u->code = u->session.interrupted ? COPY_EXIT_INTERRUPTED : COPY_EXIT_SOURCE;
     return -1;
 }
@@ -358,7 +377,8 @@ static int prepare_objects(struct upload *u, struct dc_err *err)
     (void)snprintf(algorithm, sizeof algorithm, "%.*s", (int)strcspn(u->checksum, ":"),
                    u->checksum);
     if (u->awaited.content == CLI_CONTENT_FILES &&
-        (cli_upload_wrap_file(&u->image, err) != 0 || take_checksum(u, algorithm, err) != 0))
+        (cli_upload_wrap_file(&u->image, u->s->file_name, err) != 0 ||
+         take_checksum(u, algorithm, err) != 0))
         return -1;
     return cli_upload_claim_create(&u->awaited, err);
 }

@@ -26,6 +26,7 @@ struct cli_upload_file {
     /* If not empty, this is sent before the file's file_size bytes, and zeros after them. */
     struct dc_buf tar_header;
     uint64_t file_size;
+    bool is_stream; /* fd is a buffered pipe, which has no name or permissions of its own */
     /*
      * Size, time of change, and a checksum of its first and last bytes: the same text is the same file,
      * so that an upload that another run has begun can be gone on with.
@@ -41,8 +42,8 @@ int cli_upload_open_directory(struct cli_session *s, const char *path,
 /* Buffer a pipe, or standard input for "-", in a temporary file, so that it can be sent again. */
 int cli_upload_open_stream(struct cli_session *s, const char *path, struct cli_upload_file *ret,
                            struct dc_err *err);
-/* Present an open file as a tar archive that contains it. */
-int cli_upload_wrap_file(struct cli_upload_file *image, struct dc_err *err);
+/* Present an open file as a tar archive that contains it. name NULL: its own. */
+int cli_upload_wrap_file(struct cli_upload_file *image, const char *name, struct dc_err *err);
 void cli_upload_file_close(struct cli_upload_file *image); /* one of fd -1 is allowed */
 
 /* At most cap bytes at off; fewer than 1 fails, as a file that has shrunk does. */

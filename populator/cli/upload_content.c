@@ -17,6 +17,8 @@ static enum cli_content find_stated_content(const struct cli_upload_claim *a,
 
     if (file->directory)
         return CLI_CONTENT_ARCHIVE;
+    if (s->file_name)
+        return CLI_CONTENT_FILES;
     if (s->content != CLI_CONTENT_AUTO)
         return (enum cli_content)s->content;
     if (dc_json_text_is(a->observed, "spec.contentType", "kubevirt") ||
@@ -79,8 +81,11 @@ int cli_upload_inspect(struct cli_upload_claim *a, const struct cli_upload_file 
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
     if (needs_size && (cause.kind == DC_BAD_INPUT || cause.kind == DC_UNSUPPORTED ||
                        cause.kind == DC_CORRUPT))
-        return dc_fail(err, cause.kind, 0,
-                       "%.400s. To store the file unchanged, set --content files", cause.msg);
+        return dc_fail(
+            err, cause.kind, 0, "%.400s. To store the file unchanged, %s %s", cause.msg,
+            a->settings->volume_mode == CLI_MODE_BLOCK ? "replace --volume-mode block with"
+                                                       : "set",
+            file->is_stream ? "--file-name" : "--content files");
     if (needs_size && bytes == 0)
         return dc_fail(err, DC_PRECONDITION, 0,
                        "the size of the data in %s is not known in advance. Set --size",

@@ -160,15 +160,17 @@ int cli_upload_open_stream(struct cli_session *s, const char *path, struct cli_u
     return buffer_stream(s, from, ret, err);
 }
 
-int cli_upload_wrap_file(struct cli_upload_file *i, struct dc_err *err)
+int cli_upload_wrap_file(struct cli_upload_file *i, const char *name, struct dc_err *err)
 {
     const char *slash = strrchr(i->path, '/');
     struct stat st;
 
     if (fstat(i->fd, &st) != 0)
         return dc_fail(err, DC_REMOTE, errno, "stat %s", i->path);
-    const struct dc_tar_entry e = {.path = slash ? slash + 1 : i->path,
-                                   .mode = st.st_mode & 0777,
+    if (!name)
+        name = slash ? slash + 1 : i->path;
+    const struct dc_tar_entry e = {.path = name,
+                                   .mode = i->is_stream ? 0644 : st.st_mode & 0777,
                                    .uid = st.st_uid,
                                    .gid = st.st_gid,
                                    .size = (int64_t)i->size,
