@@ -223,6 +223,10 @@ static int save_entry(struct reading *r, struct dc_tar_entries *tar,
     const char *below = backups_directory_locate(&r->directory, clean_path(e->path, path));
     if (r->found == SAVED || !below)
         return 0;
+    if ((below[0] || S_ISDIR(e->mode)) && !r->directory.to)
+        return backups_fail(&r->store, USAGE, err,
+                            "%.300s is a directory. Set --to to the name of a new directory",
+                            r->wanted);
     if (below[0] || S_ISDIR(e->mode))
         return r->store.settings->salvage
                    ? backups_fail(
@@ -325,13 +329,37 @@ static int extract_file(struct reading *r, struct dc_err *err)
     return 0;
 }
 
+/* The file is buffered, so that the reader of a pipe gets only verified data. */
+static int print_file(struct reading *r, struct dc_err *err)
+{
+    const char *tmp = getenv("TMPDIR"), *directory = tmp && tmp[0] ? tmp : "/var/tmp";
+    dc_autofree char *path = dc_asprintf("%s/decant-XXXXXX", directory);
+    dc_autoclose int fd = path ? mkostemp(path, O_CLOEXEC) : -1;
+    char data[BUFSIZ];
+    ssize_t n;
+
+    if (fd < 0 || unlink(path) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "create a temporary file in %s", directory);
+    r->fd = fd;
+    r->directory = (struct backups_directory){.from = r->wanted};
+    if (find_file(r, err) != 0)
+        return -1;
+    while ((n = read(fd, data, sizeof data)) > 0) {
+        if (fwrite(data, 1, (size_t)n, stdout) != (size_t)n)
+            return dc_fail(err, DC_DEVICE, errno, "write to standard output");
+        if (dc_loop_step(r->store.loop, 0, &(struct dc_err){0}) < 0 || r->store.interrupted)
+            return dc_fail(err, DC_CANCELLED, 0, "interrupted");
+    }
+    return n == 0 ? 0 : dc_fail(err, DC_DEVICE, errno, "read the temporary file");
+}
+
 enum copy_exit backups_extract(const struct backups_settings *s)
 {
     struct reading r = {0};
     struct dc_err err = {0};
 
     if (backups_open(s, "extract", &r.store, &err) == 0 && choose_volume(&r, &err) == 0)
-        (void)extract_file(&r, &err);
+        (void)(strcmp(s->to, "-") == 0 ? print_file : extract_file)(&r, &err);
     backups_manifests_done(&r.manifests);
     return backups_end(&r.store, &err);
 }

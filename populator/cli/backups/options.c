@@ -96,13 +96,15 @@ static struct dc_opt *add_extract_opts(struct dc_opt *o, struct backups_settings
         .arg = "NAME",
         .required = true,
         .help = "Path of the file or directory in the volume, or / for all files."};
-    *o++ = (struct dc_opt){.name = "to",
-                           .kind = DC_OPT_STRING,
-                           .value = &s->to,
-                           .arg = "FILE",
-                           .required = true,
-                           .help = "File or directory to create, which must not exist. It "
-                                   "appears once the whole volume is read and verified."};
+    *o++ = (struct dc_opt){
+        .name = "to",
+        .kind = DC_OPT_STRING,
+        .value = &s->to,
+        .arg = "FILE",
+        .required = true,
+        .help =
+            "File or directory to create, which must not exist, or - for standard output. It "
+            "appears once the whole volume is read and verified."};
     return add_files_opts(o, s);
 }
 
