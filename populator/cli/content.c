@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/time/clock.h"
 #include "cli/text.h"
 #include "confine/confine.h"
 
@@ -15,9 +16,15 @@ enum cli_content cli_guess_content(const char *name)
         return CLI_CONTENT_ARCHIVE;
     if (cli_has_extension(
             name, ".sql .sql.gz .sql.xz .sql.zst .sqlite .db .rdb .csv .csv.gz .tsv .json "
-                  ".jsonl .yaml .yml .txt .pdf .parquet .gguf .safetensors .onnx .jar .war"))
+                  ".jsonl .yaml .yml .txt .pdf .parquet .gguf .safetensors .onnx .jar .war "
+                  ".sqlite3 .xml .md .log .toml .conf .css .js .png .jpg .jpeg .gif .pt .pth"))
         return CLI_CONTENT_FILES;
     return CLI_CONTENT_IMAGE;
+}
+
+bool cli_is_unlike_disk(const struct dc_source_info *info)
+{
+    return strcmp(info->format, "raw") == 0 && info->virtual_bytes % 512 != 0;
 }
 
 struct probe {
@@ -36,18 +43,24 @@ static void on_probed(void *arg, const struct dc_source_info *info, const struct
 }
 
 int cli_probe_source(struct cli_session *s, const struct dc_source_spec *spec,
-                     struct dc_source_info *ret, struct dc_err *err)
+                     unsigned timeout_ms, struct dc_source_info *ret, struct dc_err *err)
 {
     const struct dc_confine_options sandbox = {.mode = DC_CONFINEMENT_AUTO};
     struct probe p = {.info = ret};
     const struct dc_probe_events events = {.done = on_probed, .arg = &p};
+    const uint64_t until_ns =
+        timeout_ms > 0 ? dc_clock_ns() + timeout_ms * DC_NS_PER_MS : UINT64_MAX;
     struct dc_confined *child;
 
     *ret = (struct dc_source_info){0};
     if (dc_confined_probe_start(s->loop, &sandbox, spec, &events, NULL, &child, err) != 0)
         return -1;
-    while (!p.done && !s->interrupted && err->kind == DC_OK)
-        (void)dc_loop_step(s->loop, -1, err);
+    while (!p.done && !s->interrupted && err->kind == DC_OK) {
+        if (dc_clock_ns() >= until_ns)
+            (void)dc_fail(err, DC_TIMEOUT, 0, "the source does not answer");
+        else
+            (void)dc_loop_step(s->loop, 1000, err);
+    }
     if (!p.done) {
         dc_confined_cancel(child);
         return err->kind != DC_OK ? -1 : dc_fail(err, DC_CANCELLED, 0, "interrupted");

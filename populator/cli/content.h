@@ -7,9 +7,17 @@
 /* An archive or an ordinary file, judged by the file extension; otherwise CLI_CONTENT_IMAGE. */
 enum cli_content cli_guess_content(const char *name);
 
-/* Read the header of a source in a sandbox. *ret may be partly set even after a failure. */
+/* Extensions that raw disk images share with ordinary files. */
+#define CLI_AMBIGUOUS_EXTENSIONS ".bin .dat"
+/* Whether the source has no known format, and is not a whole number of sectors. */
+bool cli_is_unlike_disk(const struct dc_source_info *info);
+
+/*
+ * Read the header of a source in a sandbox. *ret may be partly set even after a failure.
+ * timeout_ms 0: no limit.
+ */
 int cli_probe_source(struct cli_session *s, const struct dc_source_spec *spec,
-                     struct dc_source_info *ret, struct dc_err *err);
+                     unsigned timeout_ms, struct dc_source_info *ret, struct dc_err *err);
 
 /* Whether --owner, --include or --exclude is given. */
 bool cli_has_file_options(const struct cli_settings *s);

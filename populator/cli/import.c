@@ -2,6 +2,7 @@
 /* cli/import.c - decant import: populate a new PVC from a URL. */
 #include <string.h>
 
+#include "base/err.h"
 #include "base/num.h"
 #include "base/text/text.h"
 #include "base/volume/claim_size.h"
@@ -9,12 +10,15 @@
 #include "cli/content.h"
 #include "cli/populate.h"
 #include "cli/preflight.h"
+#include "cli/text.h"
 #include "copy/arguments.h"
 
 #define S3_PREFIX "s3+"
 /* The size of an archive's contents is unknown until it is extracted. These are estimates. */
 #define TAR_GROWTH        2
 #define COMPRESSED_GROWTH 6
+/* The server may be reachable only from the cluster. */
+#define CONTENT_PROBE_MS 10000
 
 /* The member of an Import's spec for this URL, or NULL. */
 static const char *find_source_field(const char *url)
@@ -121,7 +125,7 @@ static uint64_t measure_from_here(struct cli_population *p, struct dc_err *err)
 
     if (dc_starts_with(s->url, S3_PREFIX) || copy_source_take(&inspect, &source, err) != 0)
         return 0;
-    const int rc = cli_probe_source(&p->session, &source.spec, &info, err);
+    const int rc = cli_probe_source(&p->session, &source.spec, 0, &info, err);
     if (!dc_json_text_is(p->spec, "contentType", "archive"))
         return rc == 0 && info.virtual_bytes > 0
                    ? dc_claim_room_for_files(info.virtual_bytes, info.files + info.folders)
@@ -154,10 +158,49 @@ static int inspect_source(struct cli_population *p, struct dc_err *err)
                    "the size of the data is not known in advance. Set --size");
 }
 
+/* Where the name is ambiguous, decide by the data as decant upload does. NULL: keep the type. */
+static const char *detect_content_type(struct cli_population *p)
+{
+    const struct cli_settings *s = p->session.settings;
+    const bool is_archive = dc_json_text_is(p->spec, "contentType", "archive");
+    dc_autofree char *path = strndup(s->url, strcspn(s->url, "?#"));
+    const bool is_on_web = json_object_get(p->spec, "http") != NULL;
+    DC_AUTO(copy_source_done) struct copy_source source = {0};
+    struct dc_source_info info = {0};
+    struct dc_err cause = {0};
+
+    if (s->content != CLI_CONTENT_AUTO || s->volume_mode == CLI_MODE_BLOCK || s->device_nodes ||
+        cli_has_file_options(s) ||
+        !(is_archive ||
+          (is_on_web && path && cli_has_extension(path, CLI_AMBIGUOUS_EXTENSIONS))))
+        return NULL;
+    if (is_on_web &&
+        copy_source_take(&(struct copy_settings){.source = s->url}, &source, &cause) == 0)
+        (void)cli_probe_source(&p->session, &source.spec, CONTENT_PROBE_MS, &info, &cause);
+    if (!is_archive && cli_is_unlike_disk(&info))
+        return "files";
+    if (!is_archive) {
+        cli_notify(
+            &p->session,
+            "importing a disk image. To store it as a file instead, set --content files");
+    } else if (info.disk[0]) {
+        cli_notify(&p->session, "importing the disk image in this archive. To extract all "
+                                "files instead, set --content archive");
+        return "kubevirt";
+    } else if (dc_err_problem(&cause) != DC_PROBLEM_ARCHIVE) {
+        cli_notify(&p->session, "extracting all files. To import a disk image from this "
+                                "archive instead, set --content image");
+    }
+    return NULL;
+}
+
 static int run_import(struct cli_population *p, struct dc_err *err)
 {
     struct cli_session *s = &p->session;
+    const char *type = detect_content_type(p);
 
+    if (type && !dc_json_put(p->spec, "contentType", json_string(type)))
+        return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
     p->pvc.block = dc_json_text_is(p->spec, "contentType", "kubevirt");
     if (!s->settings->dry_run &&
         (cli_require_object(s, DC_KUBE_SECRET, s->settings->secret, err) != 0 ||

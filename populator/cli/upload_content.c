@@ -6,6 +6,7 @@
 #include "base/volume/claim_size.h"
 #include "cli/archive_survey.h"
 #include "cli/content.h"
+#include "cli/text.h"
 #include "cli/upload.h"
 #include "cli/wait.h"
 
@@ -24,9 +25,31 @@ static enum cli_content find_stated_content(const struct cli_upload_claim *a,
     if (dc_json_text_is(a->observed, "spec.contentType", "kubevirt") ||
         s->volume_mode == CLI_MODE_BLOCK)
         return CLI_CONTENT_IMAGE;
-    if (cli_guess_content(file->path) == CLI_CONTENT_FILES)
+    /* In an import, by contrast, a web page is usually a mistaken link to a download. */
+    if (cli_guess_content(file->path) == CLI_CONTENT_FILES ||
+        cli_has_extension(file->path, ".html .htm"))
         return CLI_CONTENT_FILES;
-    return a->observed ? CLI_CONTENT_ARCHIVE : CLI_CONTENT_AUTO;
+    return a->observed && !cli_has_extension(file->path, CLI_AMBIGUOUS_EXTENSIONS)
+               ? CLI_CONTENT_ARCHIVE
+               : CLI_CONTENT_AUTO;
+}
+
+/* With --size or an existing PVC, scripts rely on any raw data being written as a disk. */
+static enum cli_content choose_disk_or_file(const struct cli_upload_claim *a,
+                                            const struct cli_upload_file *file,
+                                            const struct dc_source_info *info)
+{
+    if (strcmp(info->format, "raw") != 0 ||
+        !cli_has_extension(file->path, CLI_AMBIGUOUS_EXTENSIONS))
+        return CLI_CONTENT_IMAGE;
+    if (cli_has_file_options(a->settings) ||
+        dc_json_text_is(a->observed, "spec.contentType", "archive") ||
+        (cli_is_unlike_disk(info) && a->settings->size == 0 && !a->claim_uid))
+        return CLI_CONTENT_FILES;
+    cli_notify(
+        a->session,
+        "uploading a raw disk image. To store it as a file instead, set --content files");
+    return CLI_CONTENT_IMAGE;
 }
 
 /* Also resolves CLI_CONTENT_AUTO. Returns 0 if the size is unknown, with the cause in *err. */
@@ -41,7 +64,8 @@ static uint64_t measure_file(struct cli_upload_claim *a, const struct cli_upload
 
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", file->fd);
     const int rc = cli_probe_source(
-        a->session, &(struct dc_source_spec){.kind = DC_SOURCE_FILE, .url = path}, &info, err);
+        a->session, &(struct dc_source_spec){.kind = DC_SOURCE_FILE, .url = path}, 0, &info,
+        err);
     const char *format = info.inner[0] && !info.disk[0] ? info.inner : info.format;
     const bool is_zip = strcmp(format, "zip") == 0;
     const bool is_archive =
@@ -60,7 +84,9 @@ static uint64_t measure_file(struct cli_upload_claim *a, const struct cli_upload
         cli_notify(a->session, "uploading the disk image in this archive. To extract all files "
                                "instead, set --content archive");
     if (a->content == CLI_CONTENT_AUTO)
-        a->content = CLI_CONTENT_IMAGE;
+        a->content = choose_disk_or_file(a, file, &info);
+    if (a->content == CLI_CONTENT_FILES)
+        return dc_claim_room_for_files(file->size, 1);
     return rc == 0 && a->content == CLI_CONTENT_IMAGE ? info.virtual_bytes : 0;
 }
 

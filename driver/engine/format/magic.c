@@ -417,7 +417,7 @@ int dc_format_check(const struct dc_source_info *info, const void *head, size_t 
     if (strcmp(info->format, WEB_PAGE) == 0)
         return dc_with_problem(
             err, URL,
-            dc_fail(err, DC_BAD_INPUT, 0, "the server sent a web page, not a disk image"));
+            dc_fail(err, DC_BAD_INPUT, 0, "the source is a web page, not a disk image"));
 
     const struct magic *m = magic_named(info->format);
     if (!m->what)
