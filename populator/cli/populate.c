@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "base/text/text.h"
 #include "base/time/clock.h"
 #include "cli/claims.h"
 #include "cli/manifests.h"
@@ -56,8 +57,24 @@ const char *cli_advise_import(const struct cli_settings *s, const json_t *object
 {
     const struct dc_audience audience = {.interface = DC_FOR_IMPORT_COMMAND,
                                          .secret = s->secret};
+    const enum dc_problem problem = dc_problem_of(dc_json_str(object, "status.error.problem"));
+    const int64_t status = dc_json_int(object, "status.error.httpStatus");
 
-    return dc_advise(dc_problem_of(dc_json_str(object, "status.error.problem")), audience, ret);
+    /* A web server rejects a password with 401. An S3 store rejects basic authentication with these. */
+    if (s->secret && dc_starts_with(s->url, "http") && (status == 400 || status == 403))
+        (void)snprintf(ret, DC_ADVICE_SIZE,
+                       ". If the server is an S3 store, start the URL with s3+%.*s://. "
+                       "Otherwise, check Secret %s",
+                       (int)strcspn(s->url, ":"), s->url, s->secret);
+    else if (s->volume_mode == CLI_MODE_BLOCK &&
+             (problem == DC_PROBLEM_ARCHIVE || problem == DC_PROBLEM_ORDINARY_FILE))
+        (void)snprintf(
+            ret, DC_ADVICE_SIZE,
+            ". Files need a Filesystem volume: replace --volume-mode block with --content %s",
+            problem == DC_PROBLEM_ARCHIVE ? "archive" : "files");
+    else
+        return dc_advise(problem, audience, ret);
+    return ret;
 }
 
 /* The condition's own advice is about editing manifests, which suits only decant retry. */
