@@ -138,6 +138,32 @@ static void give_up(struct cli_question *q, size_t n, struct dc_kube_call **call
     }
 }
 
+/* Reword the API server's answers to the most common mistakes: a missing object and an invalid name. */
+static void reword_refusal(struct cli_question *q)
+{
+    const struct dc_kube_ref *ref = &q->request.ref;
+    const struct dc_kube_resource *r = dc_kube_resource(ref->kind);
+    const char *kind = ref->kind == DC_KUBE_PVC ? "PVC" : r->kind;
+    const char *name = dc_json_str(q->body, "details.name");
+    const json_t *cause =
+        dc_json_find(dc_json_at(q->body, "details.causes"), "field", "metadata.name");
+
+    if (!name || !ref->ns)
+        return;
+    /* Not our text: the API server gives every invalid name the same reason. */
+    if (q->answer == DC_KUBE_NOT_FOUND && dc_json_text_is(q->body, "details.kind", r->plural))
+        (void)snprintf(q->err.msg, sizeof q->err.msg, "%s %s does not exist in namespace %s",
+                       kind, name, ref->ns);
+    else if (q->answer == DC_KUBE_NOT_FOUND &&
+             dc_json_text_is(q->body, "details.kind", "namespaces"))
+        (void)snprintf(q->err.msg, sizeof q->err.msg, "namespace %s does not exist", name);
+    else if (strstr(dc_json_text_or_empty(cause, "message"), "RFC 1123"))
+        (void)snprintf(q->err.msg, sizeof q->err.msg,
+                       "\"%s\" is not a valid %s name. Use lower-case letters and digits, with "
+                       "hyphens between them",
+                       name, kind);
+}
+
 void cli_ask(struct cli_session *s, struct cli_question *q, size_t n)
 {
     dc_autofree struct dc_kube_call **calls = calloc(n, sizeof *calls);
@@ -156,8 +182,10 @@ void cli_ask(struct cli_session *s, struct cli_question *q, size_t n)
         q[i] = (struct cli_question){.answer = DC_KUBE_UNKNOWN, .err = err};
     if (calls)
         give_up(q, n, calls, &err);
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
         cli_explain_missing_kind(s, &q[i]);
+        reword_refusal(&q[i]);
+    }
 }
 
 void cli_question_done(struct cli_question *q)

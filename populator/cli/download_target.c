@@ -12,6 +12,7 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "base/text/text.h"
 #include "cli/upload.h"
 #include "decant/cleanup.h"
 
@@ -40,6 +41,11 @@ int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err
     *ret = (struct cli_target){.path = path, .fd = -1};
     if (strcmp(path, "-") == 0)
         return open_stdout(ret, err);
+    if (dc_ends_with(path, "/") || (stat(path, &st) == 0 && S_ISDIR(st.st_mode)))
+        return dc_fail(err, DC_DEVICE, 0,
+                       "cannot download into the directory %s. Set --to to a file, such as "
+                       "files.tar.gz or disk.qcow2",
+                       path);
     if (lstat(path, &st) == 0)
         return dc_fail(err, DC_EXISTS, 0, "%s exists; delete it, or name another file", path);
     ret->part = dc_asprintf("%s.part", path);

@@ -345,6 +345,17 @@ enum copy_exit cli_run_command(size_t index, struct cli_settings *s)
     enum dc_kube_kind kind;
 
     s->command = c->name;
+    if (s->size > 0 && s->size < 4 * DC_KIB) {
+        /* Scripts may pass any size to upload, which ignores it for an existing PVC. */
+        const bool only_warns = c->run == cli_upload;
+
+        fprintf(stderr,
+                "%s: %s--size is less than 4 KiB. Use a unit such as Mi or Gi; m means "
+                "thousandths of a byte\n",
+                c->name, only_warns ? "warning: " : "");
+        if (!only_warns)
+            return COPY_EXIT_USAGE;
+    }
     if (s->claim)
         s->claim = cli_strip_kind(s->claim, DC_KUBE_PVC);
     if (s->object && cli_find_placeholder_kind(c->word.name, &kind))

@@ -109,10 +109,10 @@ static enum cli_progress check_claim(void *arg, struct dc_buf *state, struct dc_
     dc_autojson json_t *claim = NULL, *population = NULL;
     struct cli_claim c;
 
-    if (cli_get(s, DC_KUBE_PVC, s->settings->claim, &claim, err) != DC_KUBE_DONE ||
+    if (cli_get_optional(s, DC_KUBE_PVC, s->settings->claim, &claim, err) != 0 ||
         cli_get_optional(s, DC_KUBE_POPULATION, s->settings->claim, &population, err) != 0)
         return CLI_FAILED;
-    if (!cli_claim_read(claim, population, dc_clock_wall_ms(), &c) ||
+    if (!claim || !cli_claim_read(claim, population, dc_clock_wall_ms(), &c) ||
         dc_json_is_deleting(claim)) {
         (void)dc_fail(err, DC_NOT_FOUND, 0, "PVC %s was deleted", s->settings->claim);
         return CLI_FAILED;

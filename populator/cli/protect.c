@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/err.h"
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/time/clock.h"
@@ -319,7 +320,10 @@ static json_t *find_undo(struct protection *p, struct dc_err *err)
     dc_autojson json_t *restore = NULL;
     json_t *snapshot = NULL;
 
-    if (cli_ask_one(&p->session, &get, &restore, err) != DC_KUBE_DONE)
+    if (cli_ask_one(&p->session, &get, &restore, err) == DC_KUBE_NOT_FOUND)
+        dc_err_append(err, ". To list the restores, run: kubectl get workloadrestores %s",
+                      p->session.scope);
+    if (!restore)
         return NULL;
     if (!dc_json_text_is(restore, "status.undo.phase", "Ready")) {
         const char *why = dc_json_str(restore, "status.undo.message");
