@@ -62,19 +62,26 @@ static int plan_copy(struct cli_population *p, struct dc_kube_ref ref, struct dc
 static int run_clone(struct cli_population *p, struct dc_err *err)
 {
     const struct cli_settings *s = p->session.settings;
-    const char *name = cli_strip_kind(s->object, DC_KUBE_SNAPSHOT);
-    const struct dc_kube_ref ref = {name == s->object ? DC_KUBE_PVC : DC_KUBE_SNAPSHOT,
-                                    s->source_ns ? s->source_ns : p->session.ns, name, NULL};
+    const char *path = cli_strip_kind(s->object, DC_KUBE_SNAPSHOT), *slash = strchr(path, '/');
+    const char *name = slash ? slash + 1 : path;
+    dc_autofree char *prefix = strndup(path, strcspn(path, "/"));
+    const char *ns = slash ? prefix : s->source_ns;
+    const struct dc_kube_ref ref = {path == s->object ? DC_KUBE_PVC : DC_KUBE_SNAPSHOT,
+                                    ns ? ns : p->session.ns, name, NULL};
     dc_autojson json_t *spec =
         json_pack("{s{ss ss* ss}}", "source", "kind", dc_kube_resource(ref.kind)->kind,
-                  "namespace", s->source_ns, "name", name);
+                  "namespace", ns, "name", name);
 
+    if (!prefix)
+        return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
     p->code = COPY_EXIT_USAGE;
-    if (strchr(name, '/'))
+    if (!dc_kube_is_name(name) || !prefix[0])
         return dc_fail(err, DC_BAD_INPUT, 0,
-                       "%s is not pvc/NAME or volumesnapshot/NAME. For another namespace, use "
-                       "--source-namespace",
-                       name);
+                       "%s is not PVC, NAMESPACE/PVC or volumesnapshot/NAME", s->object);
+    if (s->source_ns && strcmp(s->source_ns, ref.ns) != 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s already specifies a namespace. Remove --source-namespace",
+                       s->object);
     if (ref.kind == DC_KUBE_PVC && strcmp(name, s->claim) == 0 &&
         strcmp(ref.ns, p->session.ns) == 0)
         return dc_fail(

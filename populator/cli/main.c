@@ -186,6 +186,13 @@ int main(int argc, char **argv)
         copy_stop_block();
         return (int)cli_complete(&p.tool, &p.ctl, argc - 1, argv + 1);
     }
+    const int word = dc_tool_find_command(&p.tool, argc, argv).first;
+    if (word < argc && strcmp(argv[word], "uninstall") == 0) {
+        fputs("decant: there is no uninstall command. Run the script deploy/uninstall from "
+              "Decant's source tree\n",
+              stderr);
+        return COPY_EXIT_USAGE;
+    }
     switch (dc_tool_parse(&p.tool, argc, argv, &command)) {
     case DC_OPTS_EXIT_OK:
         return COPY_EXIT_OK;

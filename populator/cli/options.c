@@ -139,10 +139,10 @@ OPTION(tested_size, size, SIZE, "size", "SIZE", .min = 32 * DC_MIB, .max = 1024 
 OPTION(test_ns, proof_ns, STRING, "proof-namespace", "NAMESPACE",
        .help = "With --storage-class: an existing namespace for the PVCs and pods, such as one "
                "with the Secrets that the StorageClass needs. Default: a new one.");
-OPTION(support_bundle, file, STRING, "support-bundle", "FILE",
+OPTION(support_bundle, file, STRING, "support-bundle", "FILE", .alias = "bundle",
        .help = "Also write a .tar.gz file for a bug report, with the findings, versions, and "
                "Decant's objects, events and logs. Secrets are left out, and credentials are "
-               "redacted.");
+               "redacted. Alias: --bundle.");
 
 /* New PVCs. */
 OPTION(to_claim, claim, STRING, "to", "PVC", .required = true,
@@ -252,7 +252,8 @@ static const struct command {
      .options = {NEW_PVC, CONTENT, &checksum, &secret, &ca_config_map, STARTING, &ns, CLUSTER}},
     {"decant clone", "Copy a PVC or a VolumeSnapshot to a new PVC.", cli_clone,
      WORD(object, "PVC",
-          .help = "PVC to copy, or volumesnapshot/NAME. The copy needs another name or "
+          .help = "PVC to copy, NAMESPACE/PVC, or volumesnapshot/NAME. The copy needs another "
+                  "name or "
                   "namespace: moving a PVC under its own name is not supported."),
      .options = {NEW_PVC, &source_ns, STARTING, &ns, CLUSTER}},
     {"decant upload", "Populate a PVC from your computer.", cli_upload,

@@ -14,6 +14,8 @@ static const struct dc_opt *opt_find(const struct dc_program *p, const char *nam
     for (const struct dc_opt *o = p->opts; o->name; o++) {
         if (strlen(o->name) == len && strncmp(o->name, name, len) == 0)
             return o;
+        if (o->alias && strlen(o->alias) == len && strncmp(o->alias, name, len) == 0)
+            return o;
     }
     return NULL;
 }
@@ -45,6 +47,19 @@ static bool parse_duration(const char *text, uint64_t *ret_s)
     return true;
 }
 
+/* A Kubernetes quantity, whose unit may also be written as in 1GB or 1GiB. */
+static bool parse_size(const char *text, uint64_t *ret)
+{
+    const size_t len = strlen(text);
+    char quantity[32];
+
+    if (len < 3 || len > sizeof quantity || text[len - 1] != 'B' ||
+        !strchr("kMGTi", text[len - 2]))
+        return dc_parse_quantity(text, ret);
+    *(char *)mempcpy(quantity, text, len - 1) = '\0';
+    return dc_parse_quantity(quantity, ret);
+}
+
 static int number_set(const struct dc_opt *o, const char *value, struct dc_err *err)
 {
     bool size = o->kind == DC_OPT_SIZE;
@@ -53,8 +68,7 @@ static int number_set(const struct dc_opt *o, const char *value, struct dc_err *
     if (o->kind == DC_OPT_DURATION && !parse_duration(value, &n))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "--%s: \"%s\" is not a duration, such as 90s or 1h30m", o->name, value);
-    if (o->kind != DC_OPT_DURATION &&
-        !(size ? dc_parse_quantity(value, &n) : dc_parse_u64(value, &n)))
+    if (o->kind != DC_OPT_DURATION && !(size ? parse_size(value, &n) : dc_parse_u64(value, &n)))
         return dc_fail(err, DC_BAD_INPUT, 0, "--%s: \"%s\" is not a %s", o->name, value,
                        size ? "size (as 64Mi, 1G or a number of bytes)" : "whole number");
     if (n < o->min || (o->max && n > o->max))
@@ -74,7 +88,7 @@ static int choice_set(const struct dc_opt *o, const char *value, struct dc_err *
     for (unsigned i = 0; *at; i++) {
         size_t len = strcspn(at, "|");
 
-        if (strlen(value) == len && strncmp(at, value, len) == 0) {
+        if (strlen(value) == len && strncasecmp(at, value, len) == 0) {
             *(unsigned *)o->value = i;
             return 0;
         }

@@ -38,6 +38,7 @@ struct dc_opt {
     const char *help;  /* one paragraph; says the unit and the default            */
     /* The value of a bare --name. Other values are given as --name=VALUE. May be NULL. */
     const char *implied;
+    const char *alias; /* A second name that is accepted. May be NULL. */
 };
 
 /* A word of the command line that belongs to no option, in this order. */

@@ -91,11 +91,13 @@ static struct dc_opt *add_extract_opts(struct dc_opt *o, struct backups_settings
 {
     *o++ = (struct dc_opt){
         .name = "file",
+        .alias = "path",
         .kind = DC_OPT_STRING,
         .value = &s->file,
         .arg = "NAME",
         .required = true,
-        .help = "Path of the file or directory in the volume, or / for all files."};
+        .help =
+            "Path of the file or directory in the volume, or / for all files. Alias: --path."};
     *o++ = (struct dc_opt){
         .name = "to",
         .kind = DC_OPT_STRING,

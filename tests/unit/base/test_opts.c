@@ -199,7 +199,7 @@ static void mistakes_are_told(void **state)
         {{"prog", "--writers", "9"}, 3, "1 to 8 is allowed"},
         {{"prog", "--writers", "0"}, 3, "1 to 8 is allowed"},
         {{"prog", "--writers", "two"}, 3, "not a whole number"},
-        {{"prog", "--memory", "64MB"}, 3, "not a size"},
+        {{"prog", "--memory", "64gigs"}, 3, "not a size"},
     };
 
     (void)state;
