@@ -3,8 +3,10 @@
 #include "cli/check.h"
 
 #include "base/num.h"
+#include "base/text/text.h"
 #include "base/time/clock.h"
 #include "cli/text.h"
+#include "cli/wait.h"
 #include "kube/object.h"
 
 #define SHOWN_PER_KIND 10u
@@ -79,13 +81,26 @@ static void check_gateway(const struct cli_observation *s, const char *pod, cons
     }
 }
 
+/* Other waits are normal, such as for an upload or for the first consumer. */
+static bool waits_after_error(const json_t *object, const struct dc_activity *a)
+{
+    const json_t *owners = dc_json_at(object, "metadata.ownerReferences");
+
+    /* The PVC reports the same error as its source. */
+    if (dc_json_find(owners, "kind", "PersistentVolumeClaim") ||
+        dc_json_find(owners, "kind", "DataVolume"))
+        return false;
+    return a->state == DC_STATE_WAITING &&
+           (cli_get_condition(object, "Stalled") || dc_ends_with(a->reason, "NotFound"));
+}
+
 static void check_objects(const struct cli_observation *s, const char *kind,
                           const struct cli_question *q, struct cli_findings *f)
 {
     const int64_t timeout_ms = (int64_t)DC_MIN(s->patience_s, (uint64_t)INT32_MAX) * 1000;
     char age[CLI_AGE_TEXT];
     const json_t *object;
-    size_t i, stuck = 0;
+    size_t i, stuck = 0, waiting = 0;
 
     if (!cli_usable(q, "objects", kind, NULL, f))
         return;
@@ -98,7 +113,13 @@ static void check_objects(const struct cli_observation *s, const char *kind,
                 f, CLI_WRONG, "objects", NULL, "%s %s/%s has been stuck for %s: %s: %s", kind,
                 dc_namespace(object), dc_name(object),
                 cli_age_text((s->now_ms - a.failing_ms) / 1000, age), a.reason, a.message);
+        if (waits_after_error(object, &a) && ++waiting <= SHOWN_PER_KIND)
+            cli_add_finding(f, CLI_NOTE, "objects", NULL, "%s %s/%s needs attention: %s: %s",
+                            kind, dc_namespace(object), dc_name(object), a.reason, a.message);
     }
+    if (waiting > SHOWN_PER_KIND)
+        cli_add_finding(f, CLI_NOTE, "objects", NULL, "%zu more %ss need attention",
+                        waiting - SHOWN_PER_KIND, kind);
     if (stuck > SHOWN_PER_KIND)
         cli_add_finding(f, CLI_WRONG, "objects", NULL, "%zu more %ss are stuck",
                         stuck - SHOWN_PER_KIND, kind);

@@ -68,6 +68,28 @@ static void sorts_objects(void **state)
     }
 }
 
+static size_t count_notes(const char *type, const char *reason)
+{
+    dc_autojson json_t *list =
+        json_pack("[{s{s[{ss ss}]}}]", "status", "conditions", "type", type, "reason", reason);
+    struct cli_findings f = {0};
+
+    cli_check_stuck(&(struct cli_observation){.work[0].body = list}, &f);
+    const size_t n = cli_findings_count(&f, CLI_NOTE);
+    assert_int_equal(cli_findings_count(&f, CLI_WRONG), 0);
+    cli_findings_done(&f);
+    return n;
+}
+
+static void notes_errors_that_users_fix(void **state)
+{
+    (void)state;
+    assert_int_equal(count_notes("Stalled", "CopyFailed"), 1);
+    assert_int_equal(count_notes("Reconciling", "SecretNotFound"), 1);
+    assert_int_equal(count_notes("Reconciling", "SourceInUse"), 0);
+    assert_int_equal(count_notes("Ready", "NoClaim"), 0);
+}
+
 static json_t *make_event(const char *reason, const char *at)
 {
     return json_pack("{s{ss} s{ss} ss ss}", "metadata", "namespace", "decant-system",
@@ -108,6 +130,7 @@ static void reports_failing_gateways(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(sorts_objects),
+                                       cmocka_unit_test(notes_errors_that_users_fix),
                                        cmocka_unit_test(reports_unreachable_agents),
                                        cmocka_unit_test(reports_failing_gateways)};
 
