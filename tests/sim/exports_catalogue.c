@@ -239,6 +239,12 @@ void verdicts_and_holds_outlive_the_cluster(void)
     assert_string_equal(dc_json_str(find_entry(&s, held), "hold"), "Foreign");
     store(&s);
     sim_await(sim_bucket_count(in_folder(bad, "")) == 0);
+
+    assert_true(comes_back(held));
+    sim_patch(s.export, "{spec: {holds: [%s]}}", held);
+    sim_await(dc_json_text_is(find_entry(&s, held), "hold", "Marked"));
+    sim_patch(s.export, "{spec: {holds: null}}");
+    sim_await(sim_bucket_count(in_folder(held, "")) == 0);
 }
 
 void notices_a_replaced_key(void)

@@ -182,6 +182,25 @@ static bool is_released(const struct sync *s, const struct dc_backup *b)
     return !s->req->lists_releases || (known && known->release);
 }
 
+/*
+ * Only the owner of a backup places a hold on it, so a marker with another owner came with an adopted backup.
+ * A marker that a person has uploaded has no owner, and stays.
+ */
+static int release_adopted_hold(const struct dc_store_folder *folder,
+                                struct dc_removed *removed, struct dc_err *err)
+{
+    dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
+    struct dc_folder_owner found;
+
+    if (dc_folder_load(folder, DC_BACKUP_HOLD, NULL, &text, err) != 0)
+        return -1;
+    dc_mark_parse_owner(text.data ? text.data : "", DC_BACKUP_HOLD, &found);
+    if (!found.owner[0])
+        return 0;
+    return dc_owner_remove(folder, DC_BACKUP_HOLD, &(struct dc_removal){.owner = found.owner},
+                           removed, err);
+}
+
 static int sync_hold(struct sync *s, struct dc_backup *b, struct dc_err *err)
 {
     const struct dc_store_folder folder = dc_catalogue_folder(&s->c, b);
@@ -204,6 +223,9 @@ static int sync_hold(struct sync *s, struct dc_backup *b, struct dc_err *err)
         set_word(s->holds, b, "Marked");
         if (dc_owner_remove(&folder, DC_BACKUP_HOLD,
                             &(struct dc_removal){.owner = wanted.owner}, &removed, err) != 0)
+            return dc_wrap(err, "release %s", b->name);
+        if (removed.kept[0] && b->is_ours && s->req->lists_releases &&
+            release_adopted_hold(&folder, &removed, err) != 0)
             return dc_wrap(err, "release %s", b->name);
         b->held = removed.kept[0];
         set_word(s->holds, b, b->held ? "Foreign" : "");
