@@ -5,10 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/time/clock.h"
 #include "cli/cluster_session.h"
 
 #define TRIES     5 /* against other writers of the object */
 #define TEXT_SIZE 640
+/* How long a release without --watch waits for the export to take over a hold. */
+#define TAKE_OVER_NS (30 * DC_NS_PER_S)
 
 struct hold {
     struct cli_session session;
@@ -106,8 +109,8 @@ static int check_marks(struct hold *h, bool *ret_waits, struct dc_err *err)
         found++;
         if (h->release && dc_json_text_is(backup, "hold", "Foreign"))
             return dc_fail(err, DC_EXISTS, 0,
-                           "somebody else holds backup %s; delete the object .decant-hold in "
-                           "its directory",
+                           "backup %s is held directly in the bucket. Remove its legal hold, "
+                           "or the object .decant-hold under its prefix",
                            h->name);
         if (!h->release && dc_json_text_is(backup, "hold", "Incomplete"))
             return dc_fail(err, DC_NOT_FOUND, 0,
@@ -150,6 +153,46 @@ static int change_hold(struct hold *h, bool is_backup, bool waits, struct dc_err
     return cli_wait(&h->session, check_hold, h, 0, err) == CLI_DONE ? 0 : -1;
 }
 
+static enum cli_progress check_taken_over(void *arg, struct dc_buf *state, struct dc_err *err)
+{
+    struct hold *h = arg;
+    dc_autojson json_t *exports = NULL;
+    const json_t *export;
+    size_t i;
+
+    if (list_exports(h, &exports, err) != DC_KUBE_DONE)
+        return CLI_FAILED;
+    (void)dc_buf_adds(state, "waiting for the VolumeExport to take over the hold");
+    json_array_foreach (exports, i, export)
+        if (dc_json_text_is(find_backup(h, export), "hold", "Foreign") ||
+            (!h->release && dc_json_text_is(find_backup(h, export), "hold", "Pending")))
+            return CLI_WAITS;
+    return CLI_DONE;
+}
+
+/* An export releases only what it sees leaving spec.holds, which lacks a hold from before a recovery. */
+static int take_over_hold(struct hold *h, bool waits, struct dc_err *err)
+{
+    dc_autobuf struct dc_buf state = DC_BUF(TEXT_SIZE);
+
+    if (check_taken_over(h, &state, err) != CLI_WAITS)
+        return err->kind == DC_OK ? 0 : -1;
+    h->release = false;
+    cli_set_unfinished(&h->session, "The backup is still held. Run the same command again.\n");
+    if (change_hold(h, true, false, err) != 0)
+        return -1;
+    (void)cli_wait(&h->session, check_taken_over, h, waits ? 0 : dc_clock_ns() + TAKE_OVER_NS,
+                   err);
+    h->release = true;
+    if (err->kind == DC_TIMEOUT) {
+        cli_notify(
+            &h->session,
+            "warning: the bucket may keep the hold. To confirm the release, add --watch");
+        dc_err_clear(err);
+    }
+    return err->kind == DC_OK ? 0 : -1;
+}
+
 enum copy_exit cli_hold(const struct cli_settings *settings)
 {
     const char *what = settings->object, *slash = strchr(what, '/');
@@ -167,6 +210,8 @@ enum copy_exit cli_hold(const struct cli_settings *settings)
     (void)snprintf(text, sizeof text, "%s is %s", what, h.release ? "released" : "held");
     int rc = cli_session_open(&h.session, settings, &err);
     h.ns = settings->ns ? settings->ns : h.session.config.ns;
+    if (rc == 0 && is_backup && h.release)
+        rc = take_over_hold(&h, settings->watch, &err);
     if (rc == 0)
         rc = change_hold(&h, is_backup, settings->watch, &err);
     if (rc == 0)
