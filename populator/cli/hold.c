@@ -87,6 +87,9 @@ static enum dc_kube_answer hold_backup(struct hold *h, struct dc_err *err)
         found++;
         answer = cli_set_spec(&h->session, DC_KUBE_VOLUMEEXPORT, export, "holds",
                               dc_steal(holds), err);
+        if (answer == DC_KUBE_DONE)
+            cli_notify(&h->session, "VolumeExport %s updated",
+                       dc_json_text_or_empty(export, "metadata.name"));
     }
     return answer == DC_KUBE_DONE && found == 0 ? fail_to_find(h, err) : answer;
 }

@@ -74,7 +74,8 @@ static int report_object(struct creation *c, const json_t *object, const char *a
     const char *kind = dc_json_text_or_empty(object, "kind");
 
     if (c->settings->output == CLI_OUTPUT_TEXT)
-        copy_line(stdout, "%s %s: %s", kind, name_of(object), action);
+        copy_line(stdout, "%s %s: %s", kind, name_of(object),
+                  strcmp(action, "filled") == 0 ? "populated" : action);
     (void)fflush(stdout); /* a failure is seen at the end */
     if (json_array_append_new(c->items, json_pack("{ss ss ss}", "kind", kind, "name",
                                                   name_of(object), "action", action)) != 0)
@@ -199,7 +200,7 @@ static int check_document(struct creation *c, json_t *document, struct dc_err *e
               is == BACKUPS_DELETING ? "is being deleted; wait until it is gone"
               : is == BACKUPS_DIFFERS
                   ? "exists with other contents; --keep-existing goes on with it"
-                  : "exists, and is not of this backup with these options");
+                  : "exists, and was not created by this recovery");
     return 0;
 }
 

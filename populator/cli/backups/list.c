@@ -144,7 +144,7 @@ static int print_table(const struct backups_store *store, const json_t *rows,
     add_owners(store, &out);
     add_split_histories(store, &out);
     json_object_foreach (store->single[0] ? NULL : store->catalogue.deeper, folder, unused) {
-        (void)dc_buf_adds(&out, "There are backups below it, in: ");
+        (void)dc_buf_adds(&out, "This prefix also contains backups: ");
         cli_text_wrap(&out, folder, 0, 0);
     }
     return out.failed ? dc_fail(err, DC_NO_MEMORY, 0, "table") : cli_print(out.data, err);
