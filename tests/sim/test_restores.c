@@ -418,7 +418,7 @@ static void delete_the_namespace_meanwhile(void)
     const json_t *old = claim_of("db", 0), *restore = create_restore("back", STOP);
     sim_set_finalizer(old, SLOW, true);
     sim_await(says(restore, "InProgress", "Replacing",
-                   "waiting until the old PVC data-db-0 is gone"));
+                   "data-db-0: waiting for Kubernetes to delete the old PVC"));
     sim_delete(sim_get(DC_KUBE_NAMESPACE, NULL, NS));
     sim_await(!sim_latest(restore));
     sim_set_finalizer(old, SLOW, false);

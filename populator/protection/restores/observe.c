@@ -120,8 +120,7 @@ static const char *find_wait(const struct dc_wr_observation *s, const json_t *co
     const char *message = dc_json_text_or_empty(find_populated(population), "message");
 
     if (copy && !message[0])
-        return "its copy has not started; if this persists, check the events of the PVC "
-               "restore-*";
+        return "waiting for its temporary PVC restore-*";
     if (dc_json_text_is(population, "status.phase", "Filling") &&
         !dc_json_text_is(population, "status.lastError", message))
         return "";

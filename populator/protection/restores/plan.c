@@ -197,7 +197,7 @@ static void say_copying(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         const struct dc_wr_volume *v = &o->volumes[i];
 
         if (v->copy.wait[0] && !v->copy.bound && !v->noted) {
-            say(p, NULL, "; the copy of %s: %s" GIVE_UP, v->name, v->copy.wait);
+            say(p, NULL, "; copying %s: %s" GIVE_UP, v->name, v->copy.wait);
             break;
         }
     }
@@ -211,8 +211,8 @@ static void say_replacing(const struct dc_wr_observed *o, enum dc_wr_step step,
 
     say(p, "Replacing", "the old PVCs are being replaced");
     if (step == DC_WR_WAIT_FOR_OLD || step == DC_WR_WAIT_FOR_VOLUME)
-        say(p, NULL, "; waiting until %s %s is gone. If it stays, check its finalizers",
-            step == DC_WR_WAIT_FOR_OLD ? "the old PVC" : "the copy of", name);
+        say(p, NULL, "; replacing PVC %s: waiting for Kubernetes to delete the %s PVC", name,
+            step == DC_WR_WAIT_FOR_OLD ? "old" : "temporary");
     else if (step == DC_WR_WAIT_FOR_CLAIM)
         say(p, NULL, "; waiting until PVC %s is bound. If it stays unbound, check its events",
             name);

@@ -289,7 +289,7 @@ static void a_wait_names_its_cause(void **state)
     (void)state;
     LOOK(DC_WR_UNTRIED, PENDING, WAITS("StorageClassNotFound"));
     EXPECT("InProgress", "Copying", "");
-    assert_true(says("the copy of data-db-0: the cause"));
+    assert_true(says("copying data-db-0: the cause"));
     LOOK(DC_WR_UNTRIED, PENDING, WAITS("CloneSourceNotFound"), "{'snapshot':null}");
     EXPECT("Failed", "CopyFailed", "");
     assert_true(says("the snapshot was deleted"));
