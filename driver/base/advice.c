@@ -67,6 +67,8 @@ const char *dc_advise(enum dc_problem problem, struct dc_audience to, char ret[D
     ret[0] = '\0';
     if (problem == DC_PROBLEM_CREDENTIALS && to.secret)
         (void)snprintf(ret, DC_ADVICE_SIZE, ". Fix the credentials in Secret %s", to.secret);
+    else if (remedy && to.is_datavolume)
+        (void)snprintf(ret, DC_ADVICE_SIZE, ". %s by recreating the DataVolume", remedy);
     else if (remedy && to.import)
         (void)snprintf(ret, DC_ADVICE_SIZE, ". %s in Import %s", remedy, to.import);
     else if (remedy)

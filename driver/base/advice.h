@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* base/advice.h - the remedy for each problem, in the terms of each user interface. */
 #pragma once
+#include <stdbool.h>
+
 #include "base/problem.h"
 #include "decant/err.h"
 
@@ -16,6 +18,7 @@ struct dc_audience {
     enum dc_interface interface;
     const char *import; /* the Import to edit; may be NULL */
     const char *secret; /* the Secret with the credentials that were sent; may be NULL */
+    bool is_datavolume; /* the Import belongs to a DataVolume, whose spec cannot be edited */
 };
 
 #define DC_ADVICE_SIZE 336

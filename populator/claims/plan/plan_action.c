@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* plan/plan_action.c - what all phases decide and report with. */
+#include <fnmatch.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -179,7 +180,8 @@ void plan_report_remedy(const struct dc_observed *o, const char *reason, const c
                         struct dc_cause cause, struct dc_action *a)
 {
     const char *name = o->claim.source_name;
-    const struct dc_audience audience = {DC_FOR_IMPORT, name, o->source.secret};
+    const struct dc_audience audience = {DC_FOR_IMPORT, name, o->source.secret,
+                                         fnmatch("datavolume-*-*-*-*-*", name, 0) == 0};
     const enum dc_remedy remedy = find_remedy(reason, false);
     char advice[DC_ADVICE_SIZE] = "";
 

@@ -123,8 +123,7 @@ static bool rebind_volume(const struct dc_observed *o, struct dc_action *a)
     if (plan_not_granted(o, DC_PHASE_Rebinding, a))
         return plan_let_go(o, a);
     plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Rebinding",
-                "populated and flushed (digest: %s); binding PV %s to the PVC",
-                o->hidden.populated, volume);
+                "populated and flushed; binding PV %s to the PVC", volume);
     return plan_do(a, DC_ACT_REBIND);
 }
 

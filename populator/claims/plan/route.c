@@ -8,8 +8,8 @@ static bool refuse_class(const struct dc_observed *o, struct dc_action *a)
 
     if (!o->claim.class_name) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NoStorageClass",
-                    "the PVC has no storageClassName and the cluster has no default: recreate "
-                    "the PVC with a StorageClass");
+                    "the PVC has no storageClassName and the cluster has no default: mark a "
+                    "StorageClass as the default");
         return plan_do(a, DC_ACT_REST);
     }
     if (!c->exists) {

@@ -422,6 +422,9 @@ static void test_one_remedy(void **state)
     plan_report_remedy(&o, "SourceNotFound", "404", cause, &a);
     assert_string_equal(a.report.message,
                         "404. Fix the URL in Import image; Decant then retries");
+    o.claim.source_name = "datavolume-b7909d61-0000-4000-8000-000000000000";
+    plan_report_remedy(&o, "SourceNotFound", "404", cause, &a);
+    assert_non_null(strstr(a.report.message, "Fix the URL by recreating the DataVolume"));
     o.cache.own = true;
     plan_report_remedy(&o, "Unsupported", "convert it", (struct dc_cause){0}, &a);
     assert_string_equal(a.report.message, "convert it");
