@@ -231,6 +231,7 @@ static void continue_restore(struct dc_view *v, const json_t *restore, const jso
 
     dc_autojson json_t *status = dc_wr_status_make(&seen, &plan, v->now);
     if (!dc_status_is_stored(restore, status)) {
+        out->is_failing = s->memory.verdict == DC_WR_DENIED;
         set_status(v, restore, dc_steal(status), out);
     } else if (plan.action == DC_WR_HOLD || plan.action == DC_WR_RELEASE) {
         out->finalizer = plan.action == DC_WR_HOLD ? DC_FINALIZER_ADD : DC_FINALIZER_REMOVE;

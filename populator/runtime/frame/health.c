@@ -61,6 +61,7 @@ static const struct rule snapshots[] = {
 
 static const struct rule restores[] = {
     {FAILED, .unmet = "Complete", .phase = "Failed"},
+    {FAILED, .unmet = "Complete", REASONS("Copying"), .if_failing = true},
     {IN_PROGRESS, .unmet = "Complete",
      REASONS("Copying", "Snapshotting", "Stopping", "InUse", "Replacing", "Definition",
              "TargetDeleting")},
