@@ -170,11 +170,7 @@ json_t *dc_status_make(const struct dc_status_fields *f)
     }
     put_field(status, f, "node", text_or_null(f->facts.node));
     put_field(status, f, "attempt", number_or_null((uint64_t)f->facts.attempt));
-    /* Without a checksum, the marker of a populated volume contains a placeholder. */
-    put_field(status, f, "digest",
-              strcmp(dc_text(f->facts.digest), "none asked") == 0
-                  ? NULL
-                  : text_or_null(f->facts.digest));
+    put_field(status, f, "digest", text_or_null(f->facts.digest));
     put_field(status, f, "digestInherited", f->facts.is_digest_inherited ? json_true() : NULL);
     put_field(status, f, "strategy",
               clones ? json_string(dc_strategy_name(f->facts.strategy)) : NULL);
