@@ -21,6 +21,7 @@
 #include "observe/clone.h"
 #include "observe/proxy_claim.h"
 #include "observe/snapshot.h"
+#include "observe/writer.h"
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/private_storage.h"
 
@@ -121,6 +122,8 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
     };
     json_t *hidden = NULL;
 
+    if (run->entry->replaced)
+        spec.suggested_node = dc_find_healthy_node(run->view, s);
     if (s->observed.source.backup.wanted) {
         spec.used_spec =
             dc_view_hold(run->view, dc_backup_resolve(dc_observation_source_spec(s),

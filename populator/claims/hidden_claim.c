@@ -100,13 +100,16 @@ static bool node_notes(json_t *notes, const char *node, const char *from)
            dc_json_put(notes, DC_NOTE_GENERATION, json_string("1"));
 }
 
-/* A driver that clones fills nothing; either way the source may be of one node. */
-static bool clone_notes(json_t *notes, const struct dc_hidden_claim_spec *spec)
+/* With Immediate binding, the volume may still have to be beside its source, or away from a node. */
+static bool annotate_immediate(json_t *notes, const struct dc_hidden_claim_spec *spec)
 {
     const struct dc_hidden_claim_clone *c = spec->clone;
 
-    if (!c || spec->node[0])
+    if (spec->node[0])
         return true;
+    if (!c)
+        return !spec->suggested_node ||
+               dc_json_put(notes, DC_NOTE_SELECTED_NODE, json_string(spec->suggested_node));
     if (c->node[0] && !dc_json_put(notes, DC_NOTE_SELECTED_NODE, json_string(c->node)))
         return false;
     return c->strategy != DC_STRATEGY_CSI ||
@@ -144,7 +147,7 @@ static json_t *make_annotations(const struct dc_hidden_claim_spec *spec)
                                   dc_json_text_or_empty(spec->claim, "metadata.name"))) ||
         !dc_json_put(notes, DC_NOTE_SOURCE, source_note(spec)) ||
         !dc_json_put(notes, DC_NOTE_ATTEMPT, json_sprintf("%u", spec->attempt)) ||
-        !node_notes(notes, spec->node, spec->from) || !clone_notes(notes, spec) ||
+        !node_notes(notes, spec->node, spec->from) || !annotate_immediate(notes, spec) ||
         !dc_route_write(notes, spec->route, spec->from) || !volume_notes(notes, spec) ||
         !spare_notes(notes, spec->spare))
         return NULL;

@@ -39,18 +39,19 @@ struct dc_hidden_claim_clone {
 };
 
 struct dc_hidden_claim_spec {
-    const json_t *claim;    /* The claim */
-    const json_t *source;   /* The source */
-    const char *volumes_ns; /* the hidden namespace */
-    const char *class;      /* in which its volume is made; NULL: the claim's */
-    const char *marked;     /* the static volume that it takes; NULL: none */
-    uint64_t bytes;         /* what it asks for; 0: what the claim does */
-    const char *node;       /* "": Immediate binding */
-    const char *from;       /* from where what is copied is read; "", NULL: node */
-    const char *bundle;     /* of the agents on those nodes; NULL: Decant's own */
-    const char *validator;  /* of the source, from the probe */
-    json_t *labels;         /* ... that it has for the claim; NULL: none */
-    unsigned attempt;       /* from 1 */
+    const json_t *claim;        /* The claim */
+    const json_t *source;       /* The source */
+    const char *volumes_ns;     /* the hidden namespace */
+    const char *class;          /* in which its volume is made; NULL: the claim's */
+    const char *marked;         /* the static volume that it takes; NULL: none */
+    uint64_t bytes;             /* what it asks for; 0: what the claim does */
+    const char *node;           /* "": Immediate binding */
+    const char *suggested_node; /* With Immediate binding, where to provision; or NULL. */
+    const char *from;           /* from where what is copied is read; "", NULL: node */
+    const char *bundle;         /* of the agents on those nodes; NULL: Decant's own */
+    const char *validator;      /* of the source, from the probe */
+    json_t *labels;             /* ... that it has for the claim; NULL: none */
+    unsigned attempt;           /* from 1 */
     struct dc_route route;
     bool reuses_volume; /* An earlier attempt has written the static volume. */
     const struct dc_hidden_claim_clone *clone; /* NULL: the source is no Clone */

@@ -225,6 +225,17 @@ static void leave_node_without_source(void)
     replace_after(DC_REMOTE);
 }
 
+/* With Immediate binding, the provisioner would choose the same node again. */
+static void provision_on_another_node(void)
+{
+    sim_delete(sim_get(DC_KUBE_STORAGECLASS, NULL, "fast"));
+    sim_create(
+        "{kind: StorageClass, metadata: {name: fast, annotations: "
+        "{storageclass.kubernetes.io/is-default-class: 'true'}}, provisioner: " SIM_DRIVER
+        ", parameters: {defaultNode: node-1}}");
+    replace_after(DC_REMOTE);
+}
+
 static void move_worker_without_source(void)
 {
     allow_worker_pods();
@@ -378,6 +389,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(wait_for_users_without_alarm, with_agents, 1), .certificates = true},
     {SCENARIO(replace_missing_volume, with_agents, 1)},
     {SCENARIO(leave_node_without_source, with_agents, 1)},
+    {SCENARIO(provision_on_another_node, with_agents, 1)},
     {SCENARIO(move_worker_without_source, with_pods, 3), .certificates = true},
     {SCENARIO(move_worker_that_cannot_start, with_pods, 3), .certificates = true},
     {SCENARIO(leave_unreachable_agent, with_checks, 1)},

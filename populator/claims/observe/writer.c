@@ -45,7 +45,7 @@ static struct dc_node_rank rank_by_failures(const void *arg, const json_t *node,
         {has_failed || !can_write || dc_node_standing(node, s->placement) != DC_NODE_USABLE}};
 }
 
-static bool has_other_node(struct dc_view *view, const struct dc_observation *s)
+const char *dc_find_healthy_node(struct dc_view *view, const struct dc_observation *s)
 {
     const struct dc_observed *o = &s->observed;
     const struct dc_node_needs needs = {.driver = o->class.provisioner,
@@ -54,16 +54,19 @@ static bool has_other_node(struct dc_view *view, const struct dc_observation *s)
                                         .bundle = s->bundle,
                                         .agentless = dc_writer_is_pod(o->hidden.route.writer),
                                         .after = "",
+                                        .spread = o->claim.uid,
                                         .rank = rank_by_failures,
                                         .arg = s};
 
     /* The scheduler would choose the same node again. */
     if (!s->class || (o->class.wait_for_consumer && o->claim.selected_node[0]))
-        return false;
+        return NULL;
     const char *name = dc_choose_node(view, &needs);
     const json_t *best = dc_view_get(view, DC_KUBE_NODE, NULL, name);
 
-    return best && rank_by_failures(s, best, !dc_agent_is_unreachable(view, name)).by[0] == 0;
+    return best && rank_by_failures(s, best, !dc_agent_is_unreachable(view, name)).by[0] == 0
+               ? name
+               : NULL;
 }
 
 /* A try that fails early, or an agent that has restarted, does not report what was stored before. */
@@ -88,7 +91,7 @@ static void observe_failures(struct dc_view *view, struct dc_observation *s)
     w->nothing_stored = is_nothing_stored(s);
     w->unreachable = s->observed.hidden.route.writer == DC_WRITER_AGENT &&
                      dc_agent_is_unreachable(view, w->node);
-    w->has_other_node = has_other_node(view, s);
+    w->has_other_node = dc_find_healthy_node(view, s) != NULL;
 }
 
 static int64_t get_start_time_s(const struct dc_observation *s)

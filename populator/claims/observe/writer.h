@@ -14,3 +14,6 @@
 
 /* Call it after the worker pod and the fill have been observed. */
 void dc_observe_writer(struct dc_view *view, struct dc_observation *s);
+
+/* A node that may get the PVC's next volume, and on which no attempt has failed; or NULL. */
+const char *dc_find_healthy_node(struct dc_view *view, const struct dc_observation *s);
