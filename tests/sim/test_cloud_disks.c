@@ -379,6 +379,20 @@ static void replace_disk_that_cannot_be_attached(void)
     await_filled(claim, URL);
 }
 
+static void keep_attachment_of_last_disk(void)
+{
+    require_attachments();
+    const json_t *import = create_import("image", URL);
+    const json_t *one = create_claim("one", import, LATE),
+                 *two = create_claim("two", import, LATE);
+
+    sim_create("{kind: Pod, metadata: {namespace: app, name: vm}, spec: {containers: [{name: "
+               "main, image: app}], volumes: [{name: a, persistentVolumeClaim: {claimName: "
+               "one}}, {name: b, persistentVolumeClaim: {claimName: two}}]}}");
+    sim_await(is_bound(one) && is_bound(two));
+    sim_require_if_calm(attacher_state.detaches < 2);
+}
+
 /* --- The scenarios --- */
 
 static struct dc_claims_settings by_agents = {
@@ -418,6 +432,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(check_read_only_copy_in_other_zone, with_pods, 3), .certificates = true},
     {SCENARIO(overtake_failing_attachments, with_agents, 3)},
     {SCENARIO(replace_disk_that_cannot_be_attached, with_agents, 3)},
+    {SCENARIO(keep_attachment_of_last_disk, with_agents, 3)},
 };
 
 SIM_MAIN(scenarios)

@@ -18,14 +18,23 @@ static bool is_only_node(struct dc_view *view, const json_t *volume, const char 
     return true;
 }
 
+static bool is_populated(struct dc_view *view, const json_t *claim)
+{
+    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+
+    return dc_json_str(claim, "spec.volumeName") ||
+           dc_json_annotation(dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
+                                          dc_hidden_claim_name(dc_uid(claim), name)),
+                              DC_NOTE_POPULATED);
+}
+
 static bool awaits_other_claims(struct dc_view *view, const json_t *pod, const char *own)
 {
     const char *name;
 
     for (size_t at = 0; (name = dc_pod_claim(pod, &at));)
         if (strcmp(name, own) != 0 &&
-            !dc_json_str(dc_view_get(view, DC_KUBE_PVC, dc_namespace(pod), name),
-                         "spec.volumeName"))
+            !is_populated(view, dc_view_get(view, DC_KUBE_PVC, dc_namespace(pod), name)))
             return true;
     return false;
 }
