@@ -18,6 +18,7 @@
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
+#include "base/text/text_list.h"
 #include "kube/patch.h"
 #include "observe/cache.h"
 #include "observe/clone.h"
@@ -110,15 +111,22 @@ static bool needs_unique_name(struct dc_view *view, const struct dc_entry *e,
            json_array_size(dc_find_earlier_volumes(view, e->uid)) > 0;
 }
 
-/* The provisioner checks every other mode, because the temporary PVC requests it. */
-static void observe_read_only(const struct dc_observation *s, struct dc_obs_class *ret)
+static bool wants_many_writers(const struct dc_observation *s)
+{
+    return dc_json_texts_have(dc_json_at(s->claim, "spec.accessModes"), "ReadWriteMany");
+}
+
+/* The provisioner checks every mode but ReadOnlyMany, because the temporary PVC requests it. */
+static void observe_access_modes(const struct dc_observation *s, struct dc_obs_class *ret)
 {
     const struct dc_storage_traits traits = dc_class_traits(s->class);
     const unsigned modes =
         s->observed.claim.block ? traits.block_modes : traits.filesystem_modes;
 
-    if (!(modes & DC_ROX) && !dc_is_read_only(s->hidden) &&
-        !dc_json_annotation(s->hidden, DC_NOTE_MODE_TESTED))
+    if (wants_many_writers(s))
+        ret->lacks_many_writers = modes && !(modes & DC_RWX);
+    else if (!(modes & DC_ROX) && !dc_is_read_only(s->hidden) &&
+             !dc_json_annotation(s->hidden, DC_NOTE_MODE_TESTED))
         ret->read_only = modes ? DC_READ_ONLY_REFUSED : DC_READ_ONLY_UNTESTED;
 }
 
@@ -159,8 +167,8 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
         .secret = s->secret,
         .shared = s->shared,
     };
-    if (s->observed.claim.read_only)
-        observe_read_only(s, ret);
+    if (s->observed.claim.read_only || wants_many_writers(s))
+        observe_access_modes(s, ret);
     if (ret->is_static && !s->hidden)
         ret->marked = dc_marked_volume_find(view, dc_name(class), s->claim);
     ret->needs_unique_name = !s->hidden && needs_unique_name(view, e, s);

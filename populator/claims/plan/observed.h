@@ -60,6 +60,7 @@ struct dc_obs_class {
     bool directory_per_namespace;
     /* Whether the driver accepts ReadOnlyMany. Only set for a PVC that has no other mode. */
     enum { DC_READ_ONLY_WORKS, DC_READ_ONLY_UNTESTED, DC_READ_ONLY_REFUSED } read_only;
+    bool lacks_many_writers; /* The PVC requests ReadWriteMany, which the traits do not list. */
     enum dc_storage storage;
     enum dc_clone_tail clone_tail;
     const char *provisioner;

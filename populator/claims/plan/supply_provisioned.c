@@ -82,6 +82,14 @@ bool plan_acquire_provisioned(const struct dc_observed *o, struct dc_action *a)
     }
     if (other_node(o, a) || plan_restore_refused(o, a) || plan_await_proxy(o, a))
         return true;
+    /* Not our text: the provisioner records the gRPC status of the driver. */
+    if (o->class.lacks_many_writers && strstr(p->problem, "code = InvalidArgument")) {
+        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "ProvisioningFailed",
+                    "StorageClass %s does not support ReadWriteMany (%.300s). Recreate the PVC "
+                    "with ReadWriteOnce",
+                    o->claim.class_name, p->problem);
+        return plan_do(a, DC_ACT_REST);
+    }
     const char *driver =
         plan_set(o->class.provisioner) ? o->class.provisioner : "the storage driver";
     /* Not our text: with ABORTED such a driver says that it is still copying. */

@@ -82,7 +82,13 @@
       o->worker.deleting = o->writer.exited = true; o->writer.node = "node-1")                \
     X(drain_recorded, worker, REST, Filling, "WaitingForWorker", o->hidden.generation = 2;    \
       o->worker.deleting = o->writer.exited = true; o->writer.node = "";                      \
-      o->worker.overdue_ms = AT_MS)
+      o->worker.overdue_ms = AT_MS)                                                           \
+    X(many_writers_asked, pending, REST, Provisioning, "Provisioning",                        \
+      o->class.lacks_many_writers = true;                                                     \
+      o->hidden.problem = "")                                                                 \
+    X(many_writers_refused, pending, REST, Provisioning, "ProvisioningFailed",                \
+      o->class.lacks_many_writers = true;                                                     \
+      o->hidden.problem = "code = InvalidArgument")
 
 CASES(PLAN_CHANGE)
 
