@@ -190,6 +190,10 @@ static bool run_worker(const struct dc_ex_observed *o, int64_t poll_s, struct dc
     } else if (ends_generation(o)) {
         p->node = "";
     } else if (w->state == DC_WORKER_NONE) {
+        if (w->awaits_clone)
+            dc_ex_plan_report(
+                p, DC_EX_PENDING, "Starting",
+                "waiting for the CSI driver to create a temporary clone of PVC %s", o->claim);
         if (!dc_ex_waits_for_retry(o, p))
             p->action = DC_EX_CREATE_WORKER;
     } else if (w->going) {

@@ -35,6 +35,7 @@ struct dc_ex_worker {
     bool stale;     /* claim or PersistentVolume are of no use: all three have to go  */
     enum dc_worker_state state;
     bool going, outdated;
+    bool awaits_clone;            /* The driver is cloning the Block volume for the pod. */
     int64_t generation;           /* for which the pod was made */
     const char *node;             /* on which it runs           */
     const char *reason, *message; /* why it does not; "": nothing is wrong */

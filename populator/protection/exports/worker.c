@@ -107,6 +107,9 @@ void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume)
         w->removable = w->removable || (all[i] && !dc_json_is_deleting(all[i]));
     }
     w->stale = w->wanted && is_stale(v, volume);
+    const json_t *clone = dc_device_clone_find(v, volume->worker.claim);
+
+    w->awaits_clone = clone && !dc_json_text_is(clone, "status.phase", "Bound");
     if (volume->worker.pod)
         observe_pod(v, volume);
 }
