@@ -78,6 +78,7 @@ struct cli_restore {
     const char *storage_class; /* NULL: as in the snapshot                 */
     bool stops;                /* the target, if it runs                   */
     enum cli_undo undo;
+    uint64_t undo_timeout_s; /* 0: the default */
 };
 json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json_t *target,
                          int64_t now_ms);

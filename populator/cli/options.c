@@ -118,6 +118,9 @@ OPTION(stop, stop, FLAG, "stop", NULL,
 OPTION(undo, undo, CHOICE, "undo", "if-possible|required|never",
        .help = "Whether to take a snapshot of the data that is replaced, for `decant undo`. "
                "Default: if-possible.");
+OPTION(undo_timeout, undo_timeout_s, DURATION, "undo-timeout", "DURATION", .min = 1,
+       .max = 86400,
+       .help = "How long the stopped workload waits for that snapshot. Default: 2m.");
 OPTION(release, release, FLAG, "release", NULL,
        .help = "Remove the hold, so that the retention rules apply again.");
 
@@ -282,8 +285,8 @@ static const struct command {
      cli_snapshots, .options = {&ns, &all_namespaces, CLUSTER}},
     {"decant restore", "Restore a workload and its volumes from a snapshot.", cli_restore,
      WORD(object, "SNAPSHOT", .help = "WorkloadSnapshot to restore from."),
-     .options = {&to_workload, &stop, &storage_class, &undo, &name, &dry_run, WAITING, &ns,
-                 CLUSTER}},
+     .options = {&to_workload, &stop, &storage_class, &undo, &undo_timeout, &name, &dry_run,
+                 WAITING, &ns, CLUSTER}},
     {"decant undo", "Bring back the data that a restore replaced.", cli_undo,
      WORD(object, "RESTORE", .help = "WorkloadRestore to undo."),
      .options = {&stop, &name, &dry_run, WAITING, &ns, CLUSTER}},

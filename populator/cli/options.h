@@ -21,8 +21,9 @@ struct cli_settings {
     const char *name;   /* of the object that these create; NULL: chosen    */
     const char *target; /* restore; NULL: what the snapshot was taken of    */
     bool stop;          /* restore: the target, if it runs                  */
-    unsigned undo;      /* restore: enum cli_undo */
-    bool release;       /* hold */
+    uint64_t undo_timeout_s;
+    unsigned undo; /* restore: enum cli_undo */
+    bool release;  /* hold */
     /* upload; download: file, url to progress, format */
     const char *file, *storage_class, *checksum, *url, *gateway_ns, *ca_file;
     uint64_t size; /* bytes; 0: not given */

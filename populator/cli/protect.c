@@ -90,10 +90,14 @@ json_t *cli_restore_target(const json_t *snapshot)
 json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json_t *target,
                          int64_t now_ms)
 {
+    static const char *const policies[] = {
+        [CLI_UNDO_REQUIRED] = "Required", [CLI_UNDO_NEVER] = "Never"};
+    json_t *timeout =
+        r->undo_timeout_s > 0 ? json_integer((json_int_t)r->undo_timeout_s) : NULL;
     json_t *undo =
-        r->undo == CLI_UNDO_IF_POSSIBLE
-            ? NULL
-            : json_pack("{ss}", "policy", r->undo == CLI_UNDO_NEVER ? "Never" : "Required");
+        policies[r->undo] || timeout
+            ? json_pack("{ss* so*}", "policy", policies[r->undo], "timeoutSeconds", timeout)
+            : NULL;
     char text[NAME_SIZE];
 
     return make_object(DC_KUBE_WORKLOADRESTORE, ns,
@@ -296,7 +300,7 @@ static json_t *find_target(struct protection *p, struct dc_err *err)
 enum copy_exit cli_restore(const struct cli_settings *settings)
 {
     const struct cli_restore r = {settings->name, settings->object, settings->storage_class,
-                                  settings->stop, settings->undo};
+                                  settings->stop, settings->undo,   settings->undo_timeout_s};
     struct protection p = {
         .settings = settings, .kind = DC_KUBE_WORKLOADRESTORE, .condition = "Complete"};
     dc_autojson json_t *target = NULL;
