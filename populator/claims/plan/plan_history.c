@@ -71,15 +71,16 @@ static bool ask_user(const struct dc_observed *o, struct dc_action *a)
 /* If the temporary PVC went first, the PV would arrive released, and be deleted. */
 static bool await_volume(const struct dc_observed *o, struct dc_action *a)
 {
-    if (o->hidden.deleting || !plan_same(o->claim.retry, o->hidden.retry)) {
+    if (o->hidden.deleting) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
                     "starting over with another volume");
         return plan_start_over(o, a);
     }
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "VolumeMayBeUsed",
                 "waiting for the provisioner, whose volume may contain data from before etcd "
-                "was restored. To give up that data, run: kubectl decant retry %s -n %s",
-                o->claim.name, o->claim.ns);
+                "was restored. To give up that data, have an administrator delete the "
+                "temporary PVC prime-%s",
+                o->claim.uid);
     return plan_do(a, DC_ACT_REST);
 }
 

@@ -54,7 +54,7 @@
     X(doubt_awaits_volume, pending, REST, Provisioning, "VolumeMayBeUsed",                    \
       HISTORY(MAYBE_USED);                                                                    \
       o->source.generation = 2)                                                               \
-    X(doubt_not_awaited, pending, DELETE_HIDDEN_CLAIM, Pending, "StartingOver",               \
+    X(doubt_retried_early, pending, REST, Provisioning, "VolumeMayBeUsed",                    \
       HISTORY(MAYBE_USED);                                                                    \
       o->claim.retry = "2")                                                                   \
     X(doubt_deleted_early, pending, RELEASE_HIDDEN_CLAIM, Pending, "StartingOver",            \
