@@ -82,7 +82,7 @@ static bool replace_attempt(const struct dc_observed *o, const char *fault, cons
 
 static bool is_attach_failing(const struct dc_observed *o)
 {
-    return plan_set(o->attachment.error) && !o->attachment.deleting;
+    return plan_set(o->attachment.error) && !o->attachment.deleting && !o->attachment.attached;
 }
 
 /* Only a volume that no writer has had yet is given up. */
@@ -126,10 +126,12 @@ bool plan_replace_unstarted(const struct dc_observed *o, struct dc_action *a)
 
 bool plan_retry_stuck(const struct dc_observed *o, struct dc_action *a)
 {
-    const bool is_stuck = is_attach_failing(o) || o->driver_wait.failures > 0 ||
+    const bool is_stuck = is_attach_failing(o) ||
+                          (o->driver_wait.failures > 0 && !o->driver_wait.slow) ||
                           (o->worker.state == DC_WORKER_WAITS && plan_set(o->worker.reason));
 
-    if (!is_stuck || plan_same(o->claim.retry, o->hidden.retry))
+    /* The request may be hours old, so it must not cost what an earlier generation has stored. */
+    if (!is_stuck || plan_same(o->claim.retry, o->hidden.retry) || o->hidden.generation > 1)
         return false;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",
                 "starting over, because a retry was requested");

@@ -97,6 +97,13 @@ static void at_unattached(struct dc_observed *o)
     X(attach, unattached, CANCEL_FILL, Pending, "AttemptReplaced", o->writer.starting_s = 600) \
     X(attach_early, unattached, REST, Filling, "AttachFailed", )                               \
     X(attach_retried, unattached, CANCEL_FILL, Pending, "StartingOver", o->claim.retry = "2")  \
+    X(attach_error_is_old, unattached, START_FILL, Filling, "Filling",                         \
+      o->writer.starting_s = 600;                                                              \
+      o->attachment.attached = true)                                                           \
+    X(retried_long_ago, unstarted, REST, Filling, "WorkerNotStarted", o->claim.retry = "2";    \
+      o->hidden.generation = 2)                                                                \
+    X(retried_slow_driver, pending, REST, Provisioning, "Provisioning", o->claim.retry = "2";  \
+      o->driver_wait.failures = 1; o->driver_wait.slow = true)                                 \
     X(pod_retried, unstarted, DELETE_WORKER, Pending, "StartingOver", o->claim.retry = "2")    \
     X(pod, unstarted, DELETE_WORKER, Pending, "AttemptReplaced", )                             \
     X(pod_gone, unstarted, DELETE_HIDDEN_CLAIM, Pending, "StartingOver",                       \
