@@ -507,17 +507,30 @@ static void drop_steps(struct dc_action_run *run)
     json_decref(dc_steal(last->reader));
 }
 
+/* Discarding can take several actions, and another controller may have to finish it. */
+static bool record_given_up(struct dc_action_run *run, const struct dc_action *a)
+{
+    if (!a->gives_up || run->s->observed.writer.given_up ||
+        a->kind == DC_ACT_DELETE_HIDDEN_CLAIM)
+        return false;
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
+
+    dc_kube_patch_test_identity(&patch, run->s->hidden, false);
+    dc_kube_patch_add(&patch, json_string("true"), "metadata", "annotations", DC_NOTE_GIVEN_UP);
+    dc_patch(run->out, DC_KUBE_PVC, run->s->hidden, &patch);
+    return true;
+}
+
 void dc_apply_action(struct dc_action_run *run, const struct dc_action *a)
 {
     struct dc_last_action *last = &run->entry->last;
     struct dc_outcome *out = run->out;
 
     out->forget = a->kind == DC_ACT_FORGET;
-    if (a->gives_up)
-        (void)snprintf(run->entry->given_up, sizeof run->entry->given_up, "%s",
-                       run->s->observed.hidden.uid);
     if (a->failed_node)
         dc_entry_note_replacement(run->entry, run->s->observed.hidden.uid, a->failed_node);
+    if (record_given_up(run, a))
+        return;
     if (dc_note_fallback(run->entry, run->s, a) && !actions[a->kind])
         dc_plan_again(run);
     if (!actions[a->kind]) {

@@ -106,8 +106,9 @@ static void discard_spoilt_copy(void)
     const json_t *writer = start_pod(create_user("writer", data, NULL));
 
     sim_await(dc_json_is_deleting(sim_latest(worker)));
+    sim_stop_controller();
     remove_pod(writer);
-    sim_run_for(SIM_SECOND);
+    sim_start_controller(NULL);
     sim_set_finalizer(worker, "example.org/slow", false);
     await_filled(claim, "v1");
     /* In other runs, the copy may end before the controller sees the writer. */

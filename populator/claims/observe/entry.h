@@ -62,7 +62,6 @@ struct dc_entry {
     struct dc_secret_poll secret_poll;
     struct dc_fill_findings fill;
     struct dc_worker_findings worker;
-    char given_up[DC_UID_SIZE];  /* A temporary PVC that has to be discarded. */
     char unwritten[DC_UID_SIZE]; /* a hidden claim of this process that no fill has had */
 
     /* Of a Clone. */

@@ -116,7 +116,7 @@ void dc_observe_writer(struct dc_view *view, struct dc_observation *s)
     w->can_be_fenced = w->lost && can_be_fenced(s);
     w->replacements = (unsigned)json_object_size(s->entry->replaced);
     w->starting_s = view->wall_ms / 1000 - get_start_time_s(s);
-    w->given_up = o->hidden.exists && strcmp(s->entry->given_up, o->hidden.uid) == 0;
+    w->given_up = dc_json_annotation(s->hidden, DC_NOTE_GIVEN_UP) != NULL;
     if (o->fill.state == DC_FILL_FAILED || o->fill.lost > 0)
         observe_failures(view, s);
     if (!s->worker || !o->worker.current)

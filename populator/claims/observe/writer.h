@@ -11,6 +11,8 @@
 #define DC_NOTE_WRITER_NODE DC_PREFIX "writer-node"
 /* On the temporary PVC: a generation before which no try has stored any data. */
 #define DC_NOTE_EMPTY_BEFORE DC_PREFIX "empty-before"
+/* On the temporary PVC: it has to be discarded, even if the reason has passed. */
+#define DC_NOTE_GIVEN_UP DC_PREFIX "given-up"
 
 /* Call it after the worker pod and the fill have been observed. */
 void dc_observe_writer(struct dc_view *view, struct dc_observation *s);
