@@ -34,12 +34,17 @@ static bool can_be_fenced(const struct dc_observation *s)
            !dc_json_texts_have(dc_json_at(s->volume, "spec.accessModes"), "ReadWriteMany");
 }
 
+static bool writes_by_pod(const struct dc_observed *o)
+{
+    return o->hidden.exists ? dc_writer_is_pod(o->hidden.route.writer) : !o->class.direct;
+}
+
 static struct dc_node_rank rank_by_failures(const void *arg, const json_t *node, bool has_agent)
 {
     const struct dc_observation *s = arg;
     const bool has_failed = strcmp(dc_name(node), dc_get_writer_node(&s->observed)) == 0 ||
                             dc_entry_has_failed_on(s->entry, dc_name(node));
-    const bool can_write = has_agent || dc_writer_is_pod(s->observed.hidden.route.writer);
+    const bool can_write = has_agent || writes_by_pod(&s->observed);
 
     return (struct dc_node_rank){
         {has_failed || !can_write || dc_node_standing(node, s->placement) != DC_NODE_USABLE}};
@@ -52,7 +57,7 @@ const char *dc_find_healthy_node(struct dc_view *view, const struct dc_observati
                                         .class = s->class,
                                         .placement = s->placement,
                                         .bundle = s->bundle,
-                                        .agentless = dc_writer_is_pod(o->hidden.route.writer),
+                                        .agentless = writes_by_pod(o),
                                         .after = "",
                                         .spread = o->claim.uid,
                                         .rank = rank_by_failures,
