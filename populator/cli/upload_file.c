@@ -16,6 +16,7 @@
 
 #include "archive/tar_file.h"
 #include "archive/tar_header.h"
+#include "base/crypto/hash.h"
 #include "base/num.h"
 #include "base/system/files.h"
 #include "base/time/clock.h"
@@ -180,6 +181,11 @@ int cli_upload_wrap_file(struct cli_upload_file *i, const char *name, struct dc_
         return dc_fail(err, DC_NO_MEMORY, 0, "tar header");
     i->file_size = i->size;
     i->size = i->tar_header.len + dc_align_up(i->size, DC_TAR_BLOCK_BYTES) + DC_TAR_END_BYTES;
+
+    /* An upload under another name must not resume after the old header. */
+    const size_t len = strlen(i->mark);
+    (void)snprintf(i->mark + len, sizeof i->mark - len, " %08" PRIx32,
+                   (uint32_t)dc_hash_text(name));
     return 0;
 }
 
