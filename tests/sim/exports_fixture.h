@@ -56,6 +56,8 @@ void check_health(const json_t *export, uint64_t period_ms);
 /* Of exports_healing.c. */
 void reports_a_cut_off_agent(void);
 void pushes_from_another_node(void);
+void stays_stuck_until_progress(void);
+void warns_of_a_slow_attach(void);
 
 /* Of exports_encrypted.c: two identities, the Secret "key" with a text, a destination that names it, and the scenarios. */
 extern const char first_key[], second_key[];

@@ -103,6 +103,9 @@ bool dc_ex_note_start(const struct dc_view *v, struct dc_ex_memories *memories, 
                                        ret);
     else
         *ret = *(const Decant__V1alpha1__ExportStatus *)reply;
+    if (ret->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_ATTACHING || ret->waits_for[0] ||
+        m->served != DC_EX_STARTING || m->generation != memories->generation)
+        m->attaching_s = dc_ex_now(v);
     m->generation = memories->generation;
     m->served = DC_EX_STARTING;
     m->asked_s = dc_ex_now(v);

@@ -326,9 +326,21 @@ static void start_transfer(const struct dc_ex_export *x, struct dc_ex_volume *vo
     dc_ex_start(x, volume, &r.request, out);
 }
 
+static bool has_progressed(const struct dc_ex_transfer *before,
+                           const Decant__V1alpha1__ExportStatus *status)
+{
+    return status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_PUSHING &&
+           !status->waits_for[0] &&
+           (status->stored_bytes > before->stored_bytes ||
+            status->read_bytes > before->read_bytes);
+}
+
 void dc_ex_note_transfer(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status,
                          int64_t now_s)
 {
+    /* The count stays, so that the pauses between attempts keep growing. */
+    if (has_progressed(&m->transfer, status))
+        m->failure.reason[0] = '\0';
     dc_ex_note_content(m, status);
     m->transfer = (struct dc_ex_transfer){
         .read_bytes = status->read_bytes,
@@ -682,6 +694,7 @@ static void reconcile_push(struct dc_view *v, const json_t *export, void *state,
     for (unsigned i = 0; i < x.n; i++)
         dc_ex_plan_push(&x.volumes[i].observed, &pushing, i == 0, &x.volumes[i].plan);
     defer_folder(&x);
+    dc_ex_explain_delays(&x);
     if (!dc_ex_is_unknown(&x))
         dc_ex_report_push(&x, &pushing, out);
 

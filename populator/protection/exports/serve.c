@@ -324,6 +324,7 @@ static void reconcile_download(struct dc_view *v, const json_t *export, void *st
     const struct dc_ex_serving serving = observe_serving(v, export, s, id);
     for (unsigned i = 0; i < x.n; i++)
         dc_ex_plan_serve(&x.volumes[i].observed, &serving, &x.volumes[i].plan);
+    dc_ex_explain_delays(&x);
     if (!dc_ex_is_unknown(&x))
         dc_ex_report_serve(&x, &serving, out);
 

@@ -11,6 +11,9 @@ const struct dc_ex_volume *dc_ex_speaker(const struct dc_ex_export *x)
 {
     const struct dc_ex_volume *other = NULL;
 
+    for (unsigned i = 0; i < x->n; i++)
+        if (x->volumes[i].delay != DC_EX_NO_DELAY)
+            return &x->volumes[i];
     for (unsigned i = 0; i < x->n; i++) {
         if (x->volumes[i].plan.phase == DC_EX_PENDING)
             return &x->volumes[i];
@@ -132,7 +135,9 @@ static void set_ready(const struct dc_ex_export *x, const struct dc_ex_plan *pla
                       const json_t *contents, struct dc_outcome *out)
 {
     const bool done = plan->phase == DC_EX_READY || plan->phase == DC_EX_SUCCEEDED;
-    const bool usual = plan->phase != DC_EX_PENDING || strcmp(plan->reason, "Starting") == 0 ||
+    const bool retries = dc_ex_speaker(x)->delay == DC_EX_RETRYING;
+    const bool usual = (plan->phase != DC_EX_PENDING && !retries) ||
+                       strcmp(plan->reason, "Starting") == 0 ||
                        strcmp(plan->reason, "Copying") == 0;
     dc_autojson json_t *longer = NULL;
     const json_t *content;
@@ -145,6 +150,16 @@ static void set_ready(const struct dc_ex_export *x, const struct dc_ex_plan *pla
                                   dc_json_str(content, "leftOut"));
     dc_ex_set_ready(out, x->view, x->object, done, usual ? DC_KUBE_NORMAL : DC_KUBE_WARNING,
                     plan->reason, longer ? json_string_value(longer) : plan->message);
+}
+
+static void warn_of_slow_attach(const struct dc_ex_export *x, struct dc_outcome *out)
+{
+    const struct dc_ex_volume *volume = dc_ex_speaker(x);
+
+    if (volume->delay == DC_EX_SLOW_ATTACH &&
+        !dc_json_find(dc_json_at(x->object, "status.conditions"), "message",
+                      volume->plan.message))
+        dc_add_event(out, DC_KUBE_WARNING, "AttachSlow", "%s", volume->plan.message);
 }
 
 void dc_ex_report(const struct dc_ex_export *x, int64_t expires_s, json_t *own,
@@ -166,4 +181,5 @@ void dc_ex_report(const struct dc_ex_export *x, int64_t expires_s, json_t *own,
     dc_set_status(out, contents && json_object_update(status, members) == 0 ? dc_steal(status)
                                                                             : NULL);
     set_ready(x, plan, contents, out);
+    warn_of_slow_attach(x, out);
 }

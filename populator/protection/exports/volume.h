@@ -27,6 +27,8 @@ struct dc_ex_memory {
     char failed_node[DC_LABEL_SIZE]; /* The next attempt prefers another node than this one. */
     char node[DC_LABEL_SIZE];        /* Of the last attempt. */
     bool has_stored; /* An attempt has sent data, which only the same node can resume. */
+    /* Since when the agent has been attaching the volume, or 0. */
+    int64_t attaching_s;
 
     uint64_t size;                    /* READABLE */
     bool tree;                        /* files, no disk */
@@ -62,6 +64,7 @@ struct dc_ex_volume {
     struct dc_ex_memory *memory;
     struct dc_ex_observed observed;
     struct dc_ex_plan plan;
+    enum { DC_EX_NO_DELAY, DC_EX_SLOW_ATTACH, DC_EX_RETRYING } delay;
 
     const json_t *claim, *volume;
     const char *bundle;        /* of the agent */
@@ -131,7 +134,10 @@ void dc_ex_stop(struct dc_view *v, const struct dc_agent_pod *agent, const char 
 bool dc_ex_note_stop(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
                      struct dc_outcome *out);
 
-/* status.c. The volume that speaks for the export: the first that waits, or else that is not ready, or else the first. */
+/* delays.c. Rewrites the reports of the plans whose volumes make no progress. */
+void dc_ex_explain_delays(struct dc_ex_export *x);
+
+/* status.c. The volume that speaks for the export: the first that is delayed, or else that waits, or else that is not ready, or else the first. */
 const struct dc_ex_volume *dc_ex_speaker(const struct dc_ex_export *x);
 /* The whole status, by the plans of all volumes. own, which is taken: the members that only serving or pushing has. */
 void dc_ex_report(const struct dc_ex_export *x, int64_t expires_s, json_t *own,
