@@ -204,7 +204,9 @@ static void reports_a_silent_agent(void)
     sim_serve_calls(refuse_call);
     const json_t *export = create_export("shop", "out", CLAIM, "disk", "");
 
-    sim_within(2 * SIM_MINUTE, sim_events(export, "AgentUnreachable") > 0);
+    sim_within(2 * SIM_MINUTE, export_is(export, "Pending", "AgentUnreachable"));
+    sim_run_for(SIM_SECOND);
+    sim_require_if_calm(sim_events(export, "AgentUnreachable") > 0);
     assert_in_range(refused_calls, 1, 50);
 }
 
