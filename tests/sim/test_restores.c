@@ -631,6 +631,9 @@ static void fail_where_the_driver_refuses(void)
 
     const json_t *restore = create_restore("back", STOP);
     sim_within(SIM_MINUTE, says(restore, "InProgress", "Copying", "pool"));
+    sim_within(6 * SIM_MINUTE, says(restore, "InProgress", "CopyStalled", "pool"));
+    sim_within(SIM_SECOND,
+               strstr(sim_metrics(), "{kind=\"WorkloadRestore\",state=\"stuck\"} 1\n"));
     sim_within(15 * SIM_MINUTE, has_ended(restore));
     await_end(restore, "Failed", "CopyFailed", "pool");
     assert_true(runs(0));

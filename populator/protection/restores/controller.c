@@ -15,6 +15,7 @@
 #include "kube/status.h"
 #include "restores/objects.h"
 #include "restores/restores.h"
+#include "runtime/activity.h"
 #include "runtime/frame/cached_pod.h"
 #include "runtime/frame/health.h"
 #include "runtime/process/runtime.h"
@@ -34,6 +35,7 @@ struct context {
 };
 
 struct state {
+    bool has_stuck_copy;
     json_t *found; /* between the rounds of a read */
     struct dc_wr_memory memory;
     enum dc_wr_action action; /* that is under way */
@@ -178,8 +180,9 @@ static void set_status(const struct dc_view *v, const json_t *restore, json_t *s
     if (dc_json_text_is(was, "reason", reason) && dc_json_text_is(before, "phase", phase))
         return;
     (void)snprintf(event, sizeof event, "%s%s", failed ? "" : "Restore", reason);
-    dc_add_event(out, failed ? DC_KUBE_WARNING : DC_KUBE_NORMAL, event, "%s",
-                 dc_json_text_or_empty(is, "message"));
+    dc_add_event(
+        out, failed || strcmp(reason, "CopyStalled") == 0 ? DC_KUBE_WARNING : DC_KUBE_NORMAL,
+        event, "%s", dc_json_text_or_empty(is, "message"));
     if (dc_wr_phase_of(phase) != DC_WR_IN_PROGRESS)
         out->counted = dc_series_of(c->finished, failed ? "failed" : "succeeded");
 }
@@ -228,6 +231,8 @@ static void continue_restore(struct dc_view *v, const json_t *restore, const jso
 
     dc_wr_observe(restore, found, &s->memory, &seen);
     dc_wr_plan_next(&seen.observed, &plan);
+    if (s->has_stuck_copy && strcmp(plan.reason, "Copying") == 0)
+        plan.reason = "CopyStalled";
 
     dc_autojson json_t *status = dc_wr_status_make(&seen, &plan, v->now);
     if (!dc_status_is_stored(restore, status)) {
@@ -397,6 +402,28 @@ static void watch_undo_deadline(const struct dc_view *v, const json_t *restore, 
         dc_wake_in(out, (uint64_t)(deadline_ms - v->wall_ms));
 }
 
+/* A restore is stuck for as long as one of its temporary PVCs is. */
+static void watch_stuck_copies(struct dc_view *v, const json_t *restore, struct state *s,
+                               struct dc_outcome *out)
+{
+    bool is_stuck = false;
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(restore, "status.volumes"), i, volume) {
+        const struct dc_activity a = dc_activity_of(dc_view_get(
+            v, DC_KUBE_POPULATION, dc_namespace(restore), dc_json_str(volume, "copyName")));
+
+        if (dc_state_at(&a, v->wall_ms, DC_STUCK_MS) == DC_STATE_STUCK)
+            is_stuck = true;
+        else if (a.failing_ms > 0)
+            dc_wake_in(out, (uint64_t)(a.failing_ms + DC_STUCK_MS - v->wall_ms));
+    }
+    if (is_stuck != s->has_stuck_copy)
+        s->waits = false;
+    s->has_stuck_copy = is_stuck;
+}
+
 static void reconcile_restore(struct dc_view *v, const json_t *restore, void *state,
                               struct dc_outcome *out)
 {
@@ -404,6 +431,7 @@ static void reconcile_restore(struct dc_view *v, const json_t *restore, void *st
     struct state *s = state;
 
     watch_undo_deadline(v, restore, s, out);
+    watch_stuck_copies(v, restore, s, out);
     if (dc_json_bool(restore, "status.replacing") && s->memory.stops >= DC_WR_STOPS &&
         v->now_ms - s->stopped_ms > STOP_AGAIN_MS) {
         s->memory.stops = DC_WR_STOPS - 1;
