@@ -42,6 +42,8 @@ struct dc_agents {
     uint64_t last_id;
     uint64_t paced_ms; /* when the turns that were given so far are paid for */
     unsigned running;  /* calls whose end has not come to the loop yet */
+    void (*failed)(void *arg, const char *target);
+    void *failed_arg;
 };
 
 /*
@@ -75,6 +77,13 @@ int dc_agents_new(struct dc_loop *loop, const struct dc_rpc_tls *tls, struct dc_
     *agents = (struct dc_agents){.loop = loop, .tls = *tls};
     *ret = agents;
     return 0;
+}
+
+void dc_agents_watch_failures(struct dc_agents *agents,
+                              void (*failed)(void *arg, const char *target), void *arg)
+{
+    agents->failed = failed;
+    agents->failed_arg = arg;
 }
 
 static void client_free(struct client *c)
@@ -193,9 +202,15 @@ static void add_client_key(const json_t *pod, struct dc_keys *ret)
     dc_keys_add(ret, name, target);
 }
 
+static const struct dc_index by_client = {DC_KUBE_POD, add_client_key};
+
+const json_t *dc_find_agent_at(struct dc_view *view, const char *target)
+{
+    return json_array_get(dc_view_find(view, &by_client, AGENT_TLS_NAME, target), 0);
+}
+
 void dc_agents_sweep(struct dc_agents *agents, struct dc_view *view)
 {
-    static const struct dc_index by_client = {DC_KUBE_POD, add_client_key};
     struct client **at = &agents->clients;
 
     while (*at) {
@@ -271,11 +286,24 @@ static void call_free(struct dc_agent_call *call)
     free(call);
 }
 
+static void report_failure(const struct dc_agent_call *call)
+{
+    const struct dc_agents *agents = call->agents;
+    const enum dc_err_kind kind = call->end.kind;
+
+    if (!agents->failed || (kind != DC_UNAVAILABLE && kind != DC_TIMEOUT && kind != DC_REMOTE))
+        return;
+    for (const struct client *c = agents->clients; c; c = c->next)
+        if (c->id == call->client_id)
+            agents->failed(agents->failed_arg, c->target);
+}
+
 static void take_end(struct dc_loop_work *w)
 {
     struct dc_agent_call *call = (struct dc_agent_call *)w;
 
     count_end(call);
+    report_failure(call);
     if (!call->cancelled && call->events.done)
         call->events.done(call->events.arg, &call->end);
     call_free(call);

@@ -24,6 +24,12 @@ int dc_agents_new(struct dc_loop *loop, const struct dc_rpc_tls *tls, struct dc_
 /* Ends all calls without callbacks. The loop must not run any more. NULL is allowed. */
 void dc_agents_free(struct dc_agents *agents);
 
+/* Calls `failed` whenever a call ends with an error that may mean that its target is unreachable. */
+void dc_agents_watch_failures(struct dc_agents *agents,
+                              void (*failed)(void *arg, const char *target), void *arg);
+/* The pod of the ready agent at a target from dc_agent_target(), or NULL. */
+const json_t *dc_find_agent_at(struct dc_view *view, const char *target);
+
 struct dc_agent_events {
     /* Optional. A reply, or one message of a stream; borrowed for the call. */
     void (*message)(void *arg, const ProtobufCMessage *msg);

@@ -14,7 +14,7 @@
 #define FAILURES_TO_REPORT 4u
 
 struct agent {
-    uint64_t due_ms, turn_ms;
+    uint64_t checked_ms, due_ms, turn_ms;
     unsigned failures;
     char *unreachable_node; /* Its key in dc_caches_unreachable_nodes(), or NULL. */
     json_t *orphans;        /* ID of the fill -> its generation */
@@ -80,6 +80,7 @@ static void take_result(struct dc_view *view, const char *node, struct agent *a,
         note_failure(view, node, a, answer ? &answer->err : view->trouble, out);
         wait_ms = DC_MIN(wait_ms, (uint64_t)RETRY_MS);
     }
+    a->checked_ms = view->now_ms;
     a->due_ms = wait_ms > 0 ? view->now_ms + wait_ms : UINT64_MAX;
 }
 
@@ -123,6 +124,22 @@ static void cancel_orphans(void *context, const json_t *pod, void *state)
         dc_call_cancel_job((struct dc_job_call){c->agents, &agent, NULL}, id,
                            json_integer_value(generation), false);
     }
+}
+
+void dc_check_agent_soon(void *context, const char *target)
+{
+    const struct dc_claims *c = context;
+    DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
+    const json_t *pod = dc_find_agent_at(&view, target);
+    struct agent *a =
+        pod ? dc_work_state(c->work, &dc_agent_check_reconciler, dc_uid(pod)) : NULL;
+
+    /* However many calls fail, the checks stay RETRY_MS apart. */
+    if (!a || a->due_ms == UINT64_MAX ||
+        a->due_ms <= DC_MAX(view.now_ms, a->checked_ms + RETRY_MS))
+        return;
+    a->due_ms = a->checked_ms + RETRY_MS;
+    dc_wake(c->work, &dc_agent_check_reconciler, dc_uid(pod));
 }
 
 const struct dc_reconciler dc_agent_check_reconciler = {

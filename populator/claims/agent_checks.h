@@ -12,3 +12,6 @@
 #include "claims/context.h"
 
 extern const struct dc_reconciler dc_agent_check_reconciler;
+
+/* Brings an agent's next check forward. For dc_agents_watch_failures(), with a struct dc_claims. */
+void dc_check_agent_soon(void *context, const char *target);

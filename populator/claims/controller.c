@@ -188,9 +188,11 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     c->observer.unused_spares = rt->unused_spares = json_object();
     if (!c->observer.proxy_errors || !c->witnesses.keys || !rt->unused_spares)
         return dc_fail(err, DC_NO_MEMORY, 0, "volume populator");
-    if (dc_claims_metrics_new(rt->metrics, &c->metrics, err) != 0)
+    if (dc_claims_metrics_new(rt->metrics, &c->metrics, err) != 0 ||
+        dc_agents_new(rt->loop, &tls, &c->agents, err) != 0)
         return -1;
-    return dc_agents_new(rt->loop, &tls, &c->agents, err);
+    dc_agents_watch_failures(c->agents, dc_check_agent_soon, c);
+    return 0;
 }
 
 static void close_context(void *context)

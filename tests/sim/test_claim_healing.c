@@ -273,6 +273,18 @@ static void leave_unreachable_agent(void)
     sim_within(SIM_MINUTE, counts_problems("agent_unreachable", 0));
 }
 
+static void check_agent_after_failed_call(void)
+{
+    sick_node = NULL;
+    sim_run_for(30 * SIM_SECOND);
+    sim_serve_calls(cut_off_agent);
+    const json_t *claim = create_claim("disk", create_import("image", URL), "");
+
+    sim_within(2 * SIM_MINUTE, counts_problems("agent_unreachable", 1));
+    sim_serve_calls(NULL);
+    await_filled(claim, URL);
+}
+
 /* No controller sees the node or its worker pod go. */
 static void leave_lost_agent(void)
 {
@@ -393,6 +405,7 @@ static const struct sim_scenario scenarios[] = {
     {SCENARIO(move_worker_without_source, with_pods, 3), .certificates = true},
     {SCENARIO(move_worker_that_cannot_start, with_pods, 3), .certificates = true},
     {SCENARIO(leave_unreachable_agent, with_checks, 1)},
+    {SCENARIO(check_agent_after_failed_call, with_checks, 1)},
     {SCENARIO(leave_lost_agent, with_agents, 5)},
     {SCENARIO(leave_lost_worker, with_pods, 5), .certificates = true},
     {SCENARIO(leave_worker_lost_late, with_pods, 1), .certificates = true},
