@@ -141,6 +141,8 @@ void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
     f->waits_for = (enum dc_fill_wait)status->waits_for; /* numbered alike */
     dc_fill_take_checkpoint(f, status->checkpoint);
     measure_rate(f, dc_clock_ms());
+    if (f->download_waits) /* No report may follow for a long time. */
+        reset_rate(f);
     if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED) {
         take_success(c, e, status);
     } else if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED) {

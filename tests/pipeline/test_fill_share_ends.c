@@ -12,6 +12,26 @@
 
 static char *image;
 
+static void test_all_report_a_stall(void **state)
+{
+    struct t_reply r = t_share_reply(image, BYTES);
+    struct t_share s;
+
+    (void)state;
+    r.hold_after = BYTES / 2;
+    t_share_open(&s, &r, 1);
+    t_share_start(&s, 0);
+    t_share_start(&s, 1);
+    for (int i = 0; i < 200 && !s.member[1].progress.waits[0]; i++)
+        t_share_turn(&s, 100);
+    assert_non_null(strstr(s.member[1].progress.waits, "has sent nothing"));
+    t_server_go(s.web);
+    t_share_wait(&s);
+    t_share_check_all(&s, 2, image, BYTES);
+    t_share_sent_once(&s, BYTES);
+    t_share_close(&s);
+}
+
 static void test_follower_cancelled(void **state)
 {
     const struct t_reply r = t_share_slow(image, BYTES);
@@ -217,6 +237,7 @@ int main(void)
         cmocka_unit_test(test_follower_cancelled), cmocka_unit_test(test_leader_cancelled),
         cmocka_unit_test(test_leaders_cancelled),  cmocka_unit_test(test_all_cancelled),
         cmocka_unit_test(test_too_small),          cmocka_unit_test(test_source_fails),
+        cmocka_unit_test(test_all_report_a_stall),
     };
 
     return cmocka_run_group_tests_name("fill_share_ends", tests, make, unmake);

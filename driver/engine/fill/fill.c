@@ -102,7 +102,8 @@ static void progress_read(const struct dc_fill *f, enum dc_fill_state shown,
     /* What a seek throws away was pulled as well: the number never falls. */
     p->pulled = DC_MAX(p->pulled, total.pulled + total.held);
     p->retries = total.retries;
-    (void)snprintf(p->waits, sizeof p->waits, "%s", readers_wait(f));
+    (void)snprintf(p->waits, sizeof p->waits, "%s",
+                   readers_wait(f->sharing.leader ? f->sharing.leader : f));
     if (f->source.disk && f->source.disk->manifest && !f->source.disk->digest[0] &&
         !f->source.disk->awaits_manifest)
         (void)snprintf(p->note, sizeof p->note,
