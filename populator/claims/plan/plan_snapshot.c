@@ -26,9 +26,11 @@ bool plan_share_snapshot(const struct dc_observed *o, struct dc_action *a)
     if (plan_snapshot_refused(o, a))
         return true;
     if (plan_set(h->error))
-        plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "SnapshotFailed",
-                    "no snapshot of %s %s could be taken; the driver retries automatically: "
-                    "%.300s",
-                    plan_origin_kind(o), o->origin.name, h->error);
+        plan_report(
+            a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "SnapshotFailed",
+            "no snapshot of %s %s%s%s could be taken; the driver retries automatically: "
+            "%.300s",
+            plan_origin_kind(o), o->origin.name, plan_set(o->origin.node) ? " on node " : "",
+            plan_set(o->origin.node) ? o->origin.node : "", h->error);
     return plan_do(a, DC_ACT_REST);
 }

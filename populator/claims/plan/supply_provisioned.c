@@ -95,8 +95,9 @@ bool plan_acquire_provisioned(const struct dc_observed *o, struct dc_action *a)
     /* Not our text: with ABORTED such a driver says that it is still copying. */
     if (plan_set(p->problem) && !(o->driver_wait.slow && strstr(p->problem, "code = Aborted")))
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "ProvisioningFailed",
-                    "%s cannot provision a volume and retries automatically: %.400s", driver,
-                    p->problem);
+                    "%s cannot provision a volume%s%s and retries automatically: %.400s",
+                    driver, plan_set(p->selected_node) ? " for node " : "",
+                    plan_set(p->selected_node) ? p->selected_node : "", p->problem);
     else
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_PASSING, "Provisioning",
                     "waiting for %s to provision a volume (temporary PVC prime-%s)", driver,

@@ -191,6 +191,8 @@ static void at_gone(struct dc_observed *o)
     X(taking, handed, REST, Provisioning, "Snapshotting", o->shared_snapshot.ready = false) \
     X(snap_error, handed, REST, Provisioning, "SnapshotFailed", \
       (o->shared_snapshot.ready = false, o->shared_snapshot.error = "full")) \
+    X(snap_error_on_node, handed, REST, Provisioning, "SnapshotFailed", \
+      (o->shared_snapshot.ready = false, o->shared_snapshot.error = "full", o->origin.node = "node-1")) \
     X(ready, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", ) \
     X(exact, handed, CREATE_HIDDEN_CLAIM, Provisioning, "Provisioning", \
       o->origin.bytes = o->claim.request_bytes) \

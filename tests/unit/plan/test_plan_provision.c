@@ -36,6 +36,9 @@
       o->claim.selected_node = "node-2"; o->claim.immediate = true)                            \
     X(problem, pending, REST, Provisioning, "ProvisioningFailed",                              \
       o->hidden.problem = "no room")                                                           \
+    X(problem_on_node, pending, REST, Provisioning, "ProvisioningFailed",                      \
+      o->hidden.problem = "no room";                                                           \
+      o->hidden.selected_node = "node-1")                                                      \
     X(problem_over, bound, RECORD_FILL, NONE, "", o->hidden.problem = "no room")               \
     X(stripped_and_chosen, pending_node, DELETE_HIDDEN_CLAIM, Provisioning, "NodeChanged",     \
       o->hidden.selected_node = "";                                                            \
