@@ -53,14 +53,12 @@ uint32_t source_http_get_stall_timeout(const struct source_http *s)
     return s->options.stall_timeout_s << s->slow_heads;
 }
 
+/* The text contains no deadline, because events and a PVC's last error outlive the connection. */
 static void tell_wait(struct source_http *s, const char *what)
 {
-    const uint64_t passed = (uint64_t)DC_MAX(s->pace.slow_looks, 1u) * LOOK_S;
-    const uint64_t left = DC_MAX(source_http_get_stall_timeout(s), passed) - passed;
-    char until[DC_RFC3339_SIZE];
-
-    (void)snprintf(s->src.waits, sizeof s->src.waits, "%s %s; the connection is given up at %s",
-                   s->name, what, source_http_time(left * 1000, until));
+    (void)snprintf(s->src.waits, sizeof s->src.waits,
+                   "%s %s; the connection times out after %u s", s->name, what,
+                   source_http_get_stall_timeout(s));
 }
 
 /* Silence is ended by the request itself (stall_timeout_s in net/http.h), except on a standby. */

@@ -180,7 +180,7 @@ static void long_waits_are_told(void **state)
         while (!t.src->waits[0] && dc_clock_ns() < until)
             assert_int_equal(dc_loop_step(t.loop, 100, &err), 0);
         assert_non_null(strstr(t.src->waits, says[i]));
-        assert_non_null(strstr(t.src->waits, " at 2"));
+        assert_non_null(strstr(t.src->waits, i == 0 ? " at 2" : "times out after"));
         t_pull_close(&t);
         t_server_stop(s);
     }
