@@ -275,12 +275,14 @@ static void explain_status(const struct s3_call *s, struct dc_err *err)
     else if (status == 404 && s->call->op == DC_STORE_LOOK) /* whose answer has no body */
         (void)dc_fail(err, DC_NOT_FOUND, 0, "%s: the bucket has no such object",
                       dc_store_show(s->call));
+    else if (passes)
+        (void)dc_fail(err, DC_REMOTE, 0, "%s: the server answers %d; %s",
+                      dc_store_show(s->call), status,
+                      status == S3_NOT_IMPLEMENTED ? "it does not support this request"
+                                                   : "it is unavailable or overloaded");
     else
-        (void)dc_fail(err,
-                      passes          ? DC_REMOTE
-                      : status == 404 ? DC_NOT_FOUND
-                                      : DC_BAD_INPUT,
-                      0, "%s: the server answers %d; %s", dc_store_show(s->call), status,
+        (void)dc_fail(err, status == 404 ? DC_NOT_FOUND : DC_BAD_INPUT, 0,
+                      "%s: the server answers %d; %s", dc_store_show(s->call), status,
                       s->action->flags & S3_GOOGLE_API ? "check the url"
                                                        : "expected an S3 store");
 }
