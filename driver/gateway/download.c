@@ -252,6 +252,7 @@ static void answer_download(struct dc_gw_request *r, struct download *d)
         reply_checksum(r, d);
     else if (!check_conditions(r, d))
         answer_file(r, d);
+    (void)snprintf(r->location.node, sizeof r->location.node, "%s", d->reader.node);
     dc_gw_export_close(&d->reader);
 }
 

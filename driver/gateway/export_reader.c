@@ -57,6 +57,7 @@ static int take_server(struct dc_gw_export_reader *r, const json_t *object, int 
     }
     *ret_status = FAILED;
     (void)snprintf(r->id, sizeof r->id, "%s", dc_json_text_or_empty(server, "id"));
+    (void)snprintf(r->node, sizeof r->node, "%s", dc_json_text_or_empty(server, "node"));
     return dc_gw_agents_at(r->gw->agents, agent, dc_json_text_or_empty(server, "worker"),
                            &r->agent, err);
 }

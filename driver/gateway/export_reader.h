@@ -33,6 +33,7 @@ struct dc_gw_export_reader {
     const char *token;
     struct dc_gw_agent *agent;
     char id[128];           /* of the export, as the agent knows it */
+    char node[256];         /* of the agent, for the log */
     bool page;              /* it links to what a directory holds */
     bool ready;             /* false: there are only pieces yet, from the first to the last */
     uint64_t total, pieces; /* total: if it is ready                                        */

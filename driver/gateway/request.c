@@ -252,6 +252,8 @@ void dc_gw_reply(struct dc_gw_request *r, int status, const char *reason, const 
     va_start(ap, fmt);
     (void)vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
+    if (status >= 500)
+        (void)snprintf(r->error, sizeof r->error, "%.511s", text);
     if (json) {
         dc_autojson json_t *j = json_pack("{sb si ss ss}", "ok", status < 400, "status", status,
                                           "reason", reason, "message", text);

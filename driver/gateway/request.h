@@ -35,6 +35,7 @@ struct dc_gw_request {
     bool body_over;
     bool continued; /* a client that waits to be asked for the body has been */
     int status;
+    char error[512]; /* The message of a 5xx response, for the log. */
 };
 
 /* Whether the first len bytes of s can be the name of an object or namespace. */

@@ -142,7 +142,9 @@ static void log_request(const struct dc_gw_request *r, const char *protocol)
     (void)snprintf(bytes, sizeof bytes, "%llu", (unsigned long long)(r->body_read + r->sent));
     dc_log(DC_LOG_INFO, "gateway", r->replied ? "request answered" : "the client went away",
            {"door", protocol}, {"method", r->method}, {"upload", r->upload},
-           {"from", r->info->remote_addr}, {"status", status}, {"bytes", bytes});
+           {"from", r->info->remote_addr}, {"status", status}, {"bytes", bytes},
+           {"node", r->location.node[0] ? r->location.node : NULL},
+           {"error", r->error[0] ? r->error : NULL});
 }
 
 static int on_request(struct mg_connection *conn)

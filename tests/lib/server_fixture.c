@@ -67,16 +67,37 @@ int spawn_server(char *const argv[], pid_t *ret)
     return port;
 }
 
-void show_server_log(pid_t pid)
-{
-    char text[8192];
+enum { TAIL = 8192 };
 
+static const char *read_log_tail(pid_t pid, char text[TAIL + 1])
+{
+    text[0] = '\0';
     for (size_t i = 0; i < n_servers; i++) {
         off_t end = servers[i].pid == pid ? lseek(servers[i].log, 0, SEEK_END) : 0;
-        off_t from = end > (off_t)sizeof text ? end - (off_t)sizeof text : 0;
-        ssize_t n = end > 0 ? pread(servers[i].log, text, sizeof text, from) : 0;
+        off_t from = end > TAIL ? end - TAIL : 0;
+        ssize_t n = end > 0 ? pread(servers[i].log, text, TAIL, from) : 0;
 
         if (n > 0)
-            (void)fwrite(text, 1, (size_t)n, stderr);
+            text[n] = '\0';
     }
+    return text;
+}
+
+void show_server_log(pid_t pid)
+{
+    char text[TAIL + 1];
+
+    (void)fputs(read_log_tail(pid, text), stderr);
+}
+
+void await_server_log(pid_t pid, const char *wanted)
+{
+    char text[TAIL + 1];
+
+    for (int i = 0; i < 1000; i++) {
+        if (strstr(read_log_tail(pid, text), wanted))
+            return;
+        (void)poll(NULL, 0, 10);
+    }
+    fail_msg("the log lacks %s: %s", wanted, text);
 }

@@ -11,3 +11,5 @@ int spawn_server(char *const argv[], pid_t *ret);
 
 /* The last of its log goes to standard error, which has a sanitizer's report. */
 void show_server_log(pid_t pid);
+/* Fails the test unless the text appears near the end of its log within ten seconds. */
+void await_server_log(pid_t pid, const char *wanted);

@@ -121,7 +121,8 @@ static void serve_status(struct exported *e)
     (void)snprintf(
         e->body, sizeof e->body,
         "{\"metadata\":{\"namespace\":\"ns\",\"name\":\"ex\"},\"status\":{\"phase\":"
-        "\"Ready\",\"servers\":[{\"volume\":\"disk\",\"id\":\"export-1\",\"agent\":"
+        "\"Ready\",\"servers\":[{\"volume\":\"disk\",\"id\":\"export-1\",\"node\":\"node-1\","
+        "\"agent\":"
         "\"127.0.0.1:%d\"}],\"links\":{\"internal\":{\"cert\":\"PEM\",\"volumes\":[{\"name\":"
         "\"disk\",\"formats\":[{\"format\":\"raw\",\"url\":\"https://a.b/"
         "disk.img\",\"size\":%u},"
@@ -268,6 +269,7 @@ static void packed(void **state)
     check_unpacked("zstd", copy);
 
     stack_expect(s, "-r 5-", FILES "disk.img.gz", 503, "Retry-After: 5");
+    await_server_log(s->gateway, "status=503 bytes=0 node=node-1 error=\"");
     await_length(s, FILES "disk.img.gz");
     (void)snprintf(arguments, sizeof arguments, "--no-include -r 0-7000 -o %s", copy);
     assert_int_equal(stack_curl(s, arguments, FILES "disk.img.gz"), 206);
