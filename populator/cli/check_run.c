@@ -493,5 +493,7 @@ void cli_check_plugins(const struct cli_observation *s, struct cli_findings *f)
             }
     }
     if (n > 0 && good == n)
-        cli_add_finding(f, CLI_OK, "plugins", NULL, "node plugins of %zu drivers run", n);
+        cli_add_finding(f, CLI_OK, "plugins", NULL,
+                        "the node plugins of %zu CSI driver%s are running", n,
+                        n == 1 ? "" : "s");
 }

@@ -72,7 +72,8 @@ static bool check_worker(const struct cli_observation *s, const char *class, con
         return true;
     }
     dc_autofree char *advice =
-        dc_asprintf("apply deploy/worker, so that worker pods populate them; or add %s=%s to "
+        dc_asprintf("apply deploy/worker (Helm: set worker.enabled=true), so that worker pods "
+                    "populate them; or add %s=%s to "
                     "the controller's args, if its node plugin is on the nodes",
                     OPTION, driver);
     cli_add_finding(f, CLI_NOTE, "drivers", advice,
@@ -211,7 +212,7 @@ void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f)
     const json_t *class;
     size_t good = 0, i;
 
-    if (!cli_usable(&s->list[CLI_CLASSES], "drivers", "storage classes", "", f) ||
+    if (!cli_usable(&s->list[CLI_CLASSES], "drivers", "StorageClasses", "", f) ||
         !cli_usable(&s->list[CLI_DRIVERS], "drivers", "CSIDriver objects", "", f))
         return;
     json_array_foreach (s->list[CLI_CLASSES].body, i, class) {
@@ -221,11 +222,12 @@ void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f)
         check_zeroing(class, f);
     }
     if (good == 0)
-        cli_add_finding(
-            f, CLI_WRONG, "drivers",
-            "install a CSI driver with a StorageClass, such as deploy/csi; then apply "
-            "deploy/worker for worker pods, or enable direct mode with " OPTION,
-            "there is no StorageClass whose PVCs can be populated");
+        cli_add_finding(f, CLI_WRONG, "drivers",
+                        "install a CSI driver with a StorageClass, such as deploy/csi (Helm: "
+                        "csi.enabled=true); then apply "
+                        "deploy/worker (Helm: worker.enabled=true) for worker pods, or enable "
+                        "direct mode with " OPTION,
+                        "there is no StorageClass whose PVCs can be populated");
     if (s->object[CLI_DEPLOYMENT].answer != DC_KUBE_DONE)
         cli_add_finding(f, CLI_SKIPPED, "drivers", NULL,
                         "cannot tell which drivers agents may call: Deployment "
@@ -335,9 +337,10 @@ static bool report_claim(const struct cli_observation *s, const struct cli_claim
         return true;
     }
     if (is_stuck(s, c)) {
-        cli_add_finding(f, CLI_WRONG, "claims", NULL, "PVC %s/%s has been stuck for %s: %s: %s",
-                        c->ns, c->name, cli_age_text(c->failing_s, age), c->reason,
-                        c->last_error);
+        cli_add_finding(f, CLI_WRONG, "claims", NULL,
+                        "PVC %s/%s has been stuck for %s%s%s: %s: %s", c->ns, c->name,
+                        cli_age_text(c->failing_s, age), c->node[0] ? " on node " : "", c->node,
+                        c->reason, c->last_error);
         return true;
     }
     if (!cli_claim_failed(c) &&
@@ -374,7 +377,9 @@ void cli_check_claims(const struct cli_observation *s, struct cli_findings *f)
         }
         reported += report_claim(s, &shown.claims[i], f);
     }
-    if (reported == 0)
+    if (shown.n == 0)
+        cli_add_finding(f, CLI_OK, "claims", NULL, "no PVCs use Decant");
+    else if (reported == 0)
         cli_add_finding(f, CLI_OK, "claims", NULL,
-                        "none of %zu has failed or has been waiting for long", shown.n);
+                        "no PVC has failed or is stuck (%zu checked)", shown.n);
 }

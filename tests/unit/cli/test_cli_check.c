@@ -484,7 +484,10 @@ static void break_storage(struct cli_observation *s, enum fault what)
         put_claim(s, IS_FAILED, 5);
         break;
     case CLAIM_STUCK:
-        put_claim(s, "{\"phase\":\"Filling\",\"failingSince\":\"2020-01-01T00:00:00Z\"}", 5);
+        put_claim(
+            s,
+            "{\"phase\":\"Filling\",\"node\":\"n2\",\"failingSince\":\"2020-01-01T00:00:00Z\"}",
+            5);
         break;
     case CLAIM_NOT_SEEN:
         put_claim(s, NULL, 60);
@@ -506,7 +509,7 @@ static const struct {
     {NOTHING, CLI_OK, 0, "tls",
      "of decant-node in Secret decant-node-tls is valid for 300 days"},
     {NOTHING, CLI_OK, 0, "drivers", "class slow: driver b.example"},
-    {NOTHING, CLI_OK, 0, "claims", "none of 0"},
+    {NOTHING, CLI_OK, 0, "claims", "no PVCs use Decant"},
     {CRD_MISSING, CLI_WRONG, 1, "crds", "clones.populator.cdi.kubevirt.io does not exist"},
     {CRD_OLD, CLI_WRONG, 1, "crds",
      "imports.populator.cdi.kubevirt.io is from another version"},
@@ -565,9 +568,10 @@ static const struct {
      "decant-system/decant-controller is not visible"},
     {CLAIM_WAITS, CLI_NOTE, 0, "claims",
      "n/c (Pending, created 15 min ago): ClassMissing: no class x"},
-    {CLAIM_YOUNG, CLI_OK, 0, "claims", "none of 1"},
+    {CLAIM_YOUNG, CLI_OK, 0, "claims", "is stuck (1 checked)"},
     {CLAIM_FAILED, CLI_NOTE, 0, "claims", "ChecksumMismatch: other bytes"},
     {CLAIM_STUCK, CLI_WRONG, 1, "claims", "has been stuck for"},
+    {CLAIM_STUCK, CLI_WRONG, 1, "claims", " on node n2: "},
     {CLAIM_NOT_SEEN, CLI_WRONG, 1, "claims", "the controller has not reported on it for "},
 };
 

@@ -70,7 +70,7 @@ static const struct {
 } cases[] = {
     {DC_KUBE_DONE, NULL, NULL, NULL, CLI_OK, 0, "class fast: driver a.example"},
     {DC_KUBE_DONE, NULL, NULL, NULL, CLI_OK, 0, "class slow: driver b.example, by worker pods"},
-    {DC_KUBE_DONE, NULL, NULL, NULL, CLI_OK, 0, "node plugins of 2 drivers run"},
+    {DC_KUBE_DONE, NULL, NULL, NULL, CLI_OK, 0, "node plugins of 2 CSI drivers are running"},
     {DC_KUBE_NOT_FOUND, NULL, NULL, NULL, CLI_NOTE, 0,
      "agents may not call driver b.example and there are no worker pods"},
     {DC_KUBE_DENIED, NULL, NULL, NULL, CLI_SKIPPED, 0, "whether worker pods populate its PVCs"},
@@ -85,11 +85,11 @@ static const struct {
     {DC_KUBE_DONE, NULL, NULL, NOT_DETACHED("b.example"), CLI_WRONG, 1,
      "driver b.example: PVC n/c on node node-1: words on b.example"},
     {DC_KUBE_DONE, NULL, NULL, NOT_DETACHED("nobody"), CLI_OK, 0,
-     "node plugins of 2 drivers run"},
+     "node plugins of 2 CSI drivers are running"},
     {DC_KUBE_DONE, NULL, NULL, REFUSED("AccessDenied", "b.example"), CLI_OK, 0,
-     "node plugins of 2 drivers run"},
+     "node plugins of 2 CSI drivers are running"},
     {DC_KUBE_DONE, NULL, NULL, REFUSED("Unavailable", ""), CLI_OK, 0,
-     "node plugins of 2 drivers run"},
+     "node plugins of 2 CSI drivers are running"},
 };
 
 static void list(struct cli_observation *s, enum cli_listed which, const char *text)
