@@ -290,7 +290,8 @@ int dc_check_front_quota(struct dc_view *v, const json_t *claim, struct dc_err *
     if (!dc_caches_are_filled(v->caches, DC_KUBE_RESOURCEQUOTA))
         return dc_fail(err, DC_UNAVAILABLE, 0,
                        "the controller has not been able to list ResourceQuotas yet. If this "
-                       "persists, apply deploy/rbac/controller.yaml");
+                       "persists, restore its RBAC rules with helm upgrade or kubectl apply "
+                       "-k, as you installed Decant");
     const struct limit *exceeded = find_exceeded(v, &limits, claim, get_request(claim));
 
     if (!exceeded)

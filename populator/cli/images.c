@@ -224,8 +224,10 @@ static int list_kind(struct cli_session *s, enum dc_kube_kind kind, const char *
 
     if (answer == DC_KUBE_NOT_FOUND) {
         dc_err_clear(err);
-        return dc_fail(err, DC_NOT_FOUND, 0,
-                       "this cluster does not serve DataImportCrons; install deploy/cdi");
+        return dc_fail(
+            err, DC_NOT_FOUND, 0,
+            "this cluster does not serve DataImportCrons; apply deploy/cdi (Helm: set "
+            "cdi.enabled=true) as described in deploy/docs/tasks/datavolumes.md");
     }
     return answer == DC_KUBE_DONE ? 0 : -1;
 }

@@ -205,13 +205,13 @@ static const char *find_doubt(struct dc_view *view, const json_t *dv)
         dc_view_get(view, DC_KUBE_ADMISSIONBINDING, NULL, DC_CLONE_POLICY_NAME);
 
     if (!policy || !binding)
-        return "apply deploy/cdi/admission.yaml, which checks who may clone, and then create "
-               "the "
-               "DataVolume again";
+        return "apply deploy/cdi/admission.yaml (Helm: upgrade with cdi.enabled=true), which "
+               "checks who may clone, and then create the DataVolume again";
     if (!dc_clone_policy_is_ours(policy) || !dc_clone_binding_is_ours(binding) ||
         may_be_changed_back(view, policy))
         return "delete the ValidatingAdmissionPolicy " DC_CLONE_POLICY_NAME
-               " and its binding, which somebody has changed, apply deploy/cdi/admission.yaml, "
+               " and its binding, which somebody has changed, apply deploy/cdi/admission.yaml "
+               "(Helm: upgrade the release), "
                "and then create the DataVolume again";
     if (!is_before(policy, dv) || !is_before(binding, dv))
         return "create the DataVolume again, because the policy that checks who may clone is "

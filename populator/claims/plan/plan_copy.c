@@ -32,10 +32,11 @@ static bool no_pod(const struct dc_observed *o, const char *why, struct dc_actio
     const struct dc_obs_origin *s = &o->origin;
 
     if (!o->worker.possible) {
-        plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "DriverNotDirect",
-                    "%s %s has to be copied (%s) by a worker pod, because %s, but there is no "
-                    "PodTemplate decant-worker; apply deploy/worker",
-                    plan_origin_kind(o), s->name, a->why, why);
+        plan_report(
+            a, DC_PHASE_Pending, DC_EVENT_WARNING, "DriverNotDirect",
+            "%s %s has to be copied (%s) by a worker pod, because %s, but there is no "
+            "PodTemplate decant-worker; apply deploy/worker (Helm: set worker.enabled=true)",
+            plan_origin_kind(o), s->name, a->why, why);
         return plan_do(a, DC_ACT_REST);
     }
     return false;

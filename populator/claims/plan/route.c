@@ -55,7 +55,8 @@ static bool lacks_writer(const struct dc_observed *o, struct dc_action *a)
     if (!o->worker.possible && o->source.node_pulls) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "WorkerTemplateMissing",
                     "Import %s has pullMethod node, which needs a worker pod, and the "
-                    "PodTemplate decant-worker does not exist: apply deploy/worker",
+                    "PodTemplate decant-worker does not exist: apply deploy/worker (Helm: set "
+                    "worker.enabled=true)",
                     o->claim.source_name);
         return plan_do(a, DC_ACT_REST);
     }
@@ -63,7 +64,7 @@ static bool lacks_writer(const struct dc_observed *o, struct dc_action *a)
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "DriverNotDirect",
                     "driver %s of StorageClass %s is not enabled for direct mode "
                     "(--direct-driver: %s), and there is no PodTemplate decant-worker for "
-                    "worker pods: apply deploy/worker",
+                    "worker pods: apply deploy/worker (Helm: set worker.enabled=true)",
                     c->provisioner, o->claim.class_name, o->any_direct);
         return plan_do(a, DC_ACT_REST);
     }

@@ -85,7 +85,7 @@ static bool create_worker(const struct dc_observed *o, struct dc_action *a)
     if (!w->possible) {
         plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "WorkerTemplateMissing",
                     "waiting for PodTemplate decant-worker, which is required to populate PV "
-                    "%s: apply deploy/worker",
+                    "%s: apply deploy/worker (Helm: set worker.enabled=true)",
                     p->volume_name);
         return plan_do(a, DC_ACT_REST);
     }

@@ -22,13 +22,15 @@ static int explain_refusal(const struct proof *p, const char *directory, struct 
     const char *own = strstr(directory, p->id);
 
     if (!own)
-        return dc_fail(err, DC_PRECONDITION, 0,
-                       "Decant may not read volumes in %s. List that directory in "
-                       "deploy/optional/host-directories.yaml",
-                       directory);
+        return dc_fail(
+            err, DC_PRECONDITION, 0,
+            "Decant may not read volumes in %s. List that directory in "
+            "deploy/optional/host-directories.yaml (Helm: classesWithoutCsi.hostDirectories)",
+            directory);
     return dc_fail(err, DC_PRECONDITION, 0,
                    "Decant may not read volumes in %.*sNAMESPACE%s. List the directory of each "
-                   "namespace in deploy/optional/host-directories.yaml%s",
+                   "namespace in deploy/optional/host-directories.yaml (Helm: "
+                   "classesWithoutCsi.hostDirectories)%s",
                    (int)(own - directory), directory, own + strlen(p->id),
                    p->directory_per_namespace ? "" : ", and test one with --proof-namespace");
 }

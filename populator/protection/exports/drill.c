@@ -98,8 +98,8 @@ static void note_request(const struct dc_view *v, struct dc_ex_drill_memory *m)
         dc_ex_note_failure(
             &m->failure, v, "Forbidden",
             "Decant may not create and delete Imports in this namespace. An "
-            "administrator has to apply the role decant-exports of this version, "
-            "in deploy/rbac/protection.yaml, and bind it here");
+            "administrator has to update the role decant-exports with helm upgrade or kubectl "
+            "apply -k, as Decant was installed, and bind it here");
     else
         dc_ex_note_failure(&m->failure, v, "Refused", refusal->err.msg);
 }
