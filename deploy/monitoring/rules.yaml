@@ -17,7 +17,7 @@ spec:
           labels: {severity: critical}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantnobodyleads
-            summary: No controller leads, so no claim is filled
+            summary: No controller leads, so no PVC is populated
             description: >-
               No decant-controller has held the Lease for two minutes. Check the pods and their logs
               (kubectl -n decant-system get pods; kubectl -n decant-system get lease
@@ -28,7 +28,7 @@ spec:
           labels: {severity: warning}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantclaimsfailed
-            summary: '{{ $value }} claims have failed'
+            summary: '{{ $value }} PVCs have failed'
             description: >-
               Somebody has to change them or their sources. kubectl get populations -A shows which;
               kubectl describe pvc says what to do.
@@ -179,16 +179,22 @@ spec:
             runbook_url: deploy/docs/reference/alerts.md#decantcontrollerbehind
             summary: The controller is too slow
             description: >-
-              A claim has waited {{ $value | humanizeDuration }} to be processed. The API server may
+              A PVC has waited {{ $value | humanizeDuration }} to be processed. The API server may
               be slow (decant_controller_api_request_seconds), or the pod's CPU may be limited.
+        # The controller sends the excluded requests to detect optional features. A 403 means that the feature is off.
         - alert: DecantRightMissing
-          expr: sum by (verb, resource) (rate(decant_controller_api_requests_total{code="403"}[5m])) > 0
+          expr: >-
+            sum by (verb, resource) (rate(decant_controller_api_requests_total{code="403"}[5m])
+            unless decant_controller_api_requests_total{verb="get",resource="customresourcedefinitions"}
+            unless decant_controller_api_requests_total{verb="list",resource=~"cdis|dataimportcrons|datasources|volumeimportsources|virtualmachineexports"}) > 0
           for: 5m
           labels: {severity: critical}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantrightmissing
             summary: 'The controller lacks the permission to {{ $labels.verb }} {{ $labels.resource }}'
-            description: Apply the roles of the installed version (kubectl apply -k deploy/rbac).
+            description: >-
+              Restore the RBAC rules by running helm upgrade or kubectl apply -k with the same version
+              and settings that you used to install Decant.
         - alert: DecantAgentsMissing
           expr: min(decant_controller_agents{state="not_ready"}) > 0
           for: 10m
@@ -197,7 +203,7 @@ spec:
             runbook_url: deploy/docs/reference/alerts.md#decantagentsmissing
             summary: '{{ $value }} agents are not ready'
             description: >-
-              Volumes on their nodes are not filled. kubectl -n decant-system get pods -l
+              Volumes on their nodes are not populated. kubectl -n decant-system get pods -l
               app.kubernetes.io/name=decant-node -o wide; an agent's /readyz says why.
         - alert: DecantFillsFail
           expr: >-
@@ -205,8 +211,8 @@ spec:
           labels: {severity: warning}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantfillsfail
-            summary: 'Fills fail on {{ $labels.node }}: {{ $labels.reason }}'
-            description: The agent's log has a line for each, with the claim (msg="fill failed").
+            summary: 'Populating PVCs fails on {{ $labels.node }}: {{ $labels.reason }}'
+            description: The agent's log has a line for each, with the PVC (msg="fill failed").
         - alert: DecantFillsStuck
           expr: >-
             sum by (node) (decant_node_pulling_fills) > 0
@@ -215,9 +221,9 @@ spec:
           labels: {severity: warning}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantfillsstuck
-            summary: 'Fills make no progress on {{ $labels.node }}'
+            summary: 'Populating PVCs makes no progress on {{ $labels.node }}'
             description: >-
-              A volume is being filled, and no byte has been written for ten minutes: the source or the
+              A volume is being populated, and no byte has been written for ten minutes: the source or the
               storage does not respond.
         - alert: DecantDriverSlow
           expr: >-
@@ -234,9 +240,9 @@ spec:
           labels: {severity: info}
           annotations:
             runbook_url: deploy/docs/reference/alerts.md#decantnodefull
-            summary: 'Fills wait on {{ $labels.node }}'
+            summary: 'PVCs are queued on {{ $labels.node }}'
             description: >-
-              {{ $value }} fills have waited for a quarter of an hour. Raise --fills and the memory limit
+              {{ $value }} PVCs have waited for a quarter of an hour. Raise --fills and the memory limit
               of the agent, or its --limit-rate.
         - alert: DecantImageOutdated
           expr: max by (ns, cron_name) (kubevirt_cdi_dataimportcron_outdated) > 0

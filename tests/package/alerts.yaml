@@ -12,6 +12,11 @@ tests:
       - {series: 'decant_controller_export_schedules{pod="a",state="failing"}', values: '0x60'}
       - {series: 'decant_controller_queue_oldest_seconds{pod="a"}', values: '0x60'}
       - {series: 'decant_controller_api_requests_total{verb="GET",resource="pods",code="200"}', values: '0+5x60'}
+      # CDI's CRDs are installed without Decant's roles for them.
+      - {series: 'decant_controller_api_requests_total{verb="get",resource="customresourcedefinitions",code="403"}', values: '0+5x60'}
+      - {series: 'decant_controller_api_requests_total{verb="list",resource="cdis",code="403"}', values: '0+5x60'}
+      - {series: 'decant_controller_api_requests_total{verb="list",resource="dataimportcrons",code="403"}', values: '0+5x60'}
+      - {series: 'decant_controller_api_requests_total{verb="list",resource="datasources",code="403"}', values: '0+5x60'}
       - {series: 'decant_controller_agents{state="not_ready"}', values: '0x60'}
       - {series: 'decant_node_fills_total{node="n",result="succeeded",reason="OK"}', values: '0+1x60'}
       - {series: 'decant_node_pulling_fills{node="n"}', values: '1x60'}
