@@ -38,10 +38,11 @@ spec:
         params.provisioner == "populator.cdi.kubevirt.io/front" ? params.parameters.storageClassName != variables.wanted :
         !(params.metadata.name == variables.wanted && params.provisioner.matches("/"))
       messageExpression: >-
-        "storage class " + variables.wanted + " has no CSI driver, and would give this claim an empty volume. Set " +
+        "StorageClass " + variables.wanted + " has no CSI driver, and would give this PVC an empty volume. Set " +
         "storageClassName: " + variables.wanted + "-decant, which has the same storage. From Kubernetes 1.36 on, one command " +
-        "in Decant's source tree does that for all claims: kubectl apply -f deploy/optional/front-classes.yaml"
-      message: the storage class has no CSI driver; add -decant to its name
+        "in Decant's source tree does that for all PVCs: kubectl apply -f deploy/optional/front-classes.yaml " +
+        "(Helm: set classesWithoutCsi.rewriteClaims=true)"
+      message: the StorageClass has no CSI driver; add -decant to its name
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -82,7 +82,8 @@ spec:
         authorizer.group("populator.cdi.kubevirt.io").resource("hostdirectories").name(variables.directory).check("use").allowed()
       messageExpression: >-
         "decant-controller writes PersistentVolumes of CSI drivers only, of NFS, and of listed directories; to have volumes in " +
-        variables.directory + " read, an administrator applies deploy/optional/host-directories.yaml with it"
+        variables.directory + " read, an administrator applies deploy/optional/host-directories.yaml with it " +
+        "(Helm: classesWithoutCsi.hostDirectories)"
       message: decant-controller writes PersistentVolumes of CSI drivers only, of NFS, and of listed directories
       reason: Forbidden
 ---
