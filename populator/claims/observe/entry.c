@@ -182,7 +182,7 @@ void dc_entry_done(struct dc_entry *e)
     json_decref(e->last.reader);
     json_decref(e->rejected);
     json_decref(e->replaced);
-    free(e->fallback.class);
+    free(e->fallback.counted_uid);
 }
 
 static bool set_text(char **s, const char *value)
@@ -217,7 +217,7 @@ void dc_entry_rebase(struct dc_entry *e, const json_t *source, const char *retry
     dc_probe_forget(&e->probe);
     e->restarts = e->rejections = 0;
     json_decref(dc_steal(e->replaced));
-    free(e->fallback.class);
+    free(e->fallback.counted_uid);
     e->fallback = (struct dc_fallback_findings){0};
 }
 

@@ -132,11 +132,11 @@ bool dc_note_fallback(struct dc_entry *e, const struct dc_observation *s,
                       const struct dc_action *a)
 {
     struct dc_fallback_findings *f = &e->fallback;
-    const char *class = s->observed.copy_source.class;
+    const char *uid = dc_uid(s->copy_source);
 
-    if (a->next_class && strcmp(class, dc_text(f->class)) != 0) {
+    if (a->next_class && strcmp(uid, dc_text(f->counted_uid)) != 0) {
         f->classes_tried++;
-        (void)dc_text_set(&f->class, class);
+        (void)dc_text_set(&f->counted_uid, uid);
     }
     if (a->refused <= f->refused)
         return false;

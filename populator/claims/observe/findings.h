@@ -102,7 +102,7 @@ struct dc_worker_findings {
 /* Of a Clone that the driver does not make as it is asked to: see observe/fallback.h. */
 struct dc_fallback_findings {
     enum dc_refused refused;
-    char *class; /* a text: the last one in which no scratch volume was provisioned */
+    char *counted_uid; /* The last refused PVC that was counted in classes_tried. */
     unsigned classes_tried;
     uint64_t awaited, since_ms; /* a hash of what the driver is to do; 0: nothing */
     bool failed;                /* it has reported a failure at that */
