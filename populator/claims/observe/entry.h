@@ -38,6 +38,7 @@ enum dc_probe_turn { DC_TURN_NONE, DC_TURN_AWAITED, DC_TURN_GIVEN };
 struct dc_entry {
     char uid[DC_UID_SIZE];
     bool import;     /* of an Import alone: the names are its own, and there is no claim */
+    bool by_pod;     /* agents could not fill a volume for it */
     char *ns, *name; /* of the claim; NULL until it was seen */
     char *source_name;
     char fill_id[DC_UID_SIZE]; /* of the last hidden claim: what agents call the fill */
@@ -79,8 +80,8 @@ struct dc_entry {
 
     struct {
         unsigned asks;    /* for a cached volume */
-        uint64_t seen_ms; /* when there last was one */
         bool stays;       /* it has found no spare, and gets its volume from a local copy */
+        uint64_t seen_ms; /* when there last was one */
         uint64_t tried;   /* hash of the UID of the cached volume that the trouble is with */
         struct dc_cache_trouble trouble;
     } cache;
@@ -89,7 +90,6 @@ struct dc_entry {
     uint64_t discarded_ms, rejected_ms;
     json_t *rejected;     /* nodes of our choice, and how often no volume could be made there */
     json_t *replaced;     /* The UID of each temporary PVC that kept failing -> its node. */
-    bool by_pod;          /* agents could not fill a volume for it */
     uint64_t placing_ms;  /* since when a node is being chosen for its volume; 0: none is */
     uint64_t unheld_ms;   /* since when no hidden claim names the returned volume, or 0 */
     uint64_t settle_ms;   /* since when success waits to be shown; 0: it does not */

@@ -13,6 +13,7 @@
 #include "agents/worker.h"
 #include "agents/worker_launch.h"
 #include "agents/zones.h"
+#include "base/crypto/hash.h"
 #include "base/num.h"
 #include "base/text/json.h"
 #include "observe/placement.h"
@@ -28,11 +29,11 @@ static void set_reason(struct dc_observation *s, const char *reason, const char 
 /* From the first look at a pod that goes its grace is counted. */
 static uint64_t overdue_ms(const json_t *pod, uint64_t now_ms, struct dc_worker_findings *m)
 {
-    const char *uid = dc_json_text_or_empty(pod, "metadata.uid");
+    const uint64_t uid = dc_hash_text(dc_uid(pod));
     int64_t grace_s = dc_json_int(pod, "metadata.deletionGracePeriodSeconds");
 
-    if (strcmp(m->going, uid) != 0) {
-        (void)snprintf(m->going, sizeof m->going, "%s", uid);
+    if (m->going != uid) {
+        m->going = uid;
         m->overdue_ms = now_ms + (uint64_t)DC_MAX(grace_s, 0) * 1000;
     }
     return m->overdue_ms;

@@ -30,8 +30,8 @@ struct dc_probe_findings {
     char *version;             /* a text: see ProbeSourceResponse; only with spec.cache */
     char *variant;             /* a text: the same */
     json_t *labels;            /* that the source has for the claim; NULL: none */
+    json_t *backup;            /* the choice of agents/backup_source.h; NULL: none */
     bool is_of_backup;
-    json_t *backup; /* the choice of agents/backup_source.h; NULL: none */
     bool retryable;
     struct dc_cause cause;
     unsigned tries;
@@ -70,8 +70,8 @@ struct dc_fill_findings {
     char *checkpoint;  /* of a worker's fill, from malloc; NULL: none */
     bool unsaved;      /* it is another one than that on the hidden claim */
     bool starts_over;  /* what is there is of no use to the next try */
-    uint64_t saved_ms; /* when it was last put there; 0: never */
     unsigned idle;     /* tries in a row before this one that brought nothing new */
+    uint64_t saved_ms; /* when it was last put there; 0: never */
     uint64_t reached;  /* durable bytes, at most, of all tries before this one */
     uint64_t begun_ms; /* when it was first asked for, by this controller */
     uint64_t renew_ms; /* when its agent is to get a new login; 0: never */
@@ -79,23 +79,23 @@ struct dc_fill_findings {
     enum dc_volume_use use;
     char *upload_problem; /* a text: why the last one was of no use */
     char *download_waits; /* a text: for what, and until when */
-    enum dc_fill_wait waits_for;
-    bool export_over; /* the agent elsewhere has let go of what was copied */
+    bool export_over;     /* the agent elsewhere has let go of what was copied */
     unsigned export_lost;
     uint64_t export_ms;   /* lost: when */
     char *export_message; /* a text */
     /* claims/fills.c: what keeps this up to date, NULL: nothing does; others whose fills it reports */
     struct dc_fill_stream *stream;
     struct dc_entry *stream_next, *stream_prev;
-    uint64_t change; /* of what was told last: what is older comes too late */
-    bool starting;   /* StartFill is not answered yet */
-    bool unheard;    /* it has not named this fill since it was asked for all */
+    uint64_t change;             /* of what was told last: what is older comes too late */
+    bool starting;               /* StartFill is not answered yet */
+    bool unheard;                /* it has not named this fill since it was asked for all */
+    enum dc_fill_wait waits_for; /* The kind of download_waits. */
 };
 
 /* The pod of the claim that goes, and the last that has gone. */
 struct dc_worker_findings {
     bool exists;
-    char going[DC_UID_SIZE]; /* its UID */
+    uint64_t going; /* A hash of its UID. */
     uint64_t overdue_ms, ended_ms;
 };
 

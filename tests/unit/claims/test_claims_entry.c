@@ -36,6 +36,8 @@ static void test_size(void **state)
         free(all[i]);
     }
     assert_in_range(each, 0, MOST);
+    /* This also holds under a sanitizer. malloc needs the rest for itself and the four texts. */
+    assert_in_range(sizeof **all, 0, MOST - 152);
 }
 
 static void test_text(void **state)
