@@ -278,6 +278,8 @@ static void prepare_tls(void)
  */
 static void prepare_libraries(const struct confine_job *job)
 {
+    /* Without TZ, each mktime() in libarchive's zip reader would check /etc/localtime again. */
+    (void)setenv("TZ", "UTC0", 0);
     tzset();
     if (confine_job_opens_files(job))
         (void)iconv_open("UTF-8", "ASCII"); /* kept */
