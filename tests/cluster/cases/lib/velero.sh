@@ -22,7 +22,7 @@ install_velero()
     local dir=$1 bin
     bin=$("$REPO/tests/cluster/build" velero)
     mkdir -p "$dir"/{plugins,account}
-    install "$("$REPO/tests/cluster/build" velero_aws)/velero-plugin-for-aws" "$REPO/build/tests/velero_kubevirt" "$dir/plugins/"
+    install "$bin/velero-plugin-for-aws" "$REPO/build/tests/velero_kubevirt" "$dir/plugins/"
     "$REPO/build/bin/decant-velero" --install "$dir/plugins"
     "$bin/velero" install --crds-only --dry-run -o yaml | kubectl apply -f - >/dev/null
     eventually kubectl wait --for=condition=Established crd -l component=velero --timeout=60s >/dev/null
