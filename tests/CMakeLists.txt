@@ -1,5 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 
+# There are hundreds of test programs. Line tables are enough for their backtraces, and mold links
+# them much faster. Use the debug preset to inspect a test's variables.
+add_compile_options($<$<CONFIG:RelWithDebInfo>:-g1>)
+find_program(MOLD mold)
+if(MOLD AND NOT CMAKE_CROSSCOMPILING)
+    add_link_options(-fuse-ld=mold)
+endif()
+
 # tests_share(RET SOURCE...): the objects of these files, which are compiled once for all programs. They find the
 # headers of every room, and the programs that fixtures start.
 function(tests_share ret)
