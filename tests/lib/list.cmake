@@ -7,7 +7,8 @@ set(CMAKE_CURRENT_SOURCE_DIR ${PROJECT_SOURCE_DIR})
 set(CMAKE_BINARY_DIR ${PROJECT_SOURCE_DIR}/build)
 set(DECANT_TESTS ON)
 
-foreach(command add_custom_command add_custom_target add_dependencies add_executable add_library
+foreach(command add_compile_options add_link_options
+        add_custom_command add_custom_target add_dependencies add_executable add_library
         set_target_properties target_compile_definitions target_compile_options target_include_directories
         target_link_libraries target_link_options target_sources)
     cmake_language(EVAL CODE "function(${command})\nendfunction()")
