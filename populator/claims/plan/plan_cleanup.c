@@ -240,6 +240,9 @@ bool plan_release(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->releasing || is_filled(o))
         return false;
+    /* After a restore of etcd, the PV may arrive with a user's data. Wait in order to retain it. */
+    if (o->volume.history == DC_HISTORY_MAYBE_USED && !o->volume.exists)
+        return false;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "Uninstalling",
                 "Decant is being uninstalled; populating this PVC starts over when Decant is "
                 "installed again");

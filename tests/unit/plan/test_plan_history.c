@@ -57,6 +57,11 @@
     X(doubt_retried_early, pending, REST, Provisioning, "VolumeMayBeUsed",                    \
       HISTORY(MAYBE_USED);                                                                    \
       o->claim.retry = "2")                                                                   \
+    X(doubt_uninstalled_early, pending, REST, Provisioning, "VolumeMayBeUsed",                \
+      HISTORY(MAYBE_USED);                                                                    \
+      o->releasing = true)                                                                    \
+    X(doubt_uninstalled, bound, RECLAIM_RETAIN, Pending, "Uninstalling", HISTORY(MAYBE_USED); \
+      PRIVATE; o->releasing = true)                                                           \
     X(doubt_deleted_early, pending, RELEASE_HIDDEN_CLAIM, Pending, "StartingOver",            \
       HISTORY(MAYBE_USED);                                                                    \
       o->hidden.deleting = true)                                                              \
