@@ -113,24 +113,26 @@ bool plan_replace_failing(const struct dc_observed *o, struct dc_action *a)
     return replace_attempt(o, fault, o->writer.node, o->fill.message, a);
 }
 
-/* The pod of a copy may be waiting for its source, which some drivers take hours to restore. */
+/* A pod may wait hours for its source, while a driver restores it or kubelet pulls it. */
 bool plan_replace_unstarted(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_worker *w = &o->worker;
 
     if (!plan_same(w->reason, "WorkerNotStarted") || w->started || w->down ||
-        o->copy_source.exists || !is_start_overdue(o, a))
+        o->copy_source.exists || o->source.node_pulls || !is_start_overdue(o, a))
         return false;
     return replace_attempt(o, "the worker pod does not start", w->node, w->message, a);
 }
 
 bool plan_retry_stuck(const struct dc_observed *o, struct dc_action *a)
 {
-    const bool is_stuck = is_attach_failing(o) ||
+    const struct dc_obs_worker *w = &o->worker;
+    /* Cleaning up removes the symptom, so an attempt that was given up still counts as stuck. */
+    const bool is_stuck = o->writer.given_up || is_attach_failing(o) ||
                           (o->driver_wait.failures > 0 && !o->driver_wait.slow) ||
-                          (o->worker.state == DC_WORKER_WAITS && plan_set(o->worker.reason));
+                          (w->state == DC_WORKER_WAITS && plan_set(w->reason) && !w->started);
 
-    /* The request may be hours old, so it must not cost what an earlier generation has stored. */
+    /* The request may be hours old, so it must not cost what a writer has stored. */
     if (!is_stuck || plan_same(o->claim.retry, o->hidden.retry) || o->hidden.generation > 1)
         return false;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",

@@ -509,6 +509,7 @@ static void at_gone(struct dc_observed *o)
     X(lazy, cloned, RECORD_FILL, NONE, "", LAZY) \
     X(lazy_attaches, cloned, ATTACH, Filling, "Attaching", LAZY; o->hidden.node = "node-1") \
     X(lazy_complete, cloned, RECORD_DONE, Rebinding, "Cloned", LAZY; o->attachment.node = o->hidden.node = "node-1"; o->attachment.exists = o->attachment.attached = true) \
+    X(lazy_retried, cloned, DELETE_HIDDEN_CLAIM, Pending, "StartingOver", LAZY; o->claim.retry = "2"; o->writer.given_up = true) \
     X(lazy_node_gone, cloned, RECORD_FILL, NONE, "", LAZY; o->hidden.node = "node-2"; o->agents.fill_node_gone = true) \
     X(lazy_no_node, cloned, REST, Filling, "NoNode", LAZY; o->agents.fit_node = "") \
     X(lazy_stranded, cloned, DELETE_HIDDEN_CLAIM, Pending, "NodeGone", LAZY; o->agents.fit_node = ""; o->agents.stranded = true) \

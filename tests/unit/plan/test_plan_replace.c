@@ -105,6 +105,11 @@ static void at_unattached(struct dc_observed *o)
     X(retried_slow_driver, pending, REST, Provisioning, "Provisioning", o->claim.retry = "2";  \
       o->driver_wait.failures = 1; o->driver_wait.slow = true)                                 \
     X(pod_retried, unstarted, DELETE_WORKER, Pending, "StartingOver", o->claim.retry = "2")    \
+    X(pod_retried_after_run, unstarted, REST, Filling, "WorkerNotStarted",                     \
+      o->claim.retry = "2";                                                                    \
+      o->worker.started = true)                                                                \
+    X(pod_pulls_disk, unstarted, REST, Filling, "WorkerNotStarted",                            \
+      o->source.node_pulls = true)                                                             \
     X(pod, unstarted, DELETE_WORKER, Pending, "AttemptReplaced", )                             \
     X(pod_gone, unstarted, DELETE_HIDDEN_CLAIM, Pending, "StartingOver",                       \
       o->worker.state = DC_WORKER_NONE;                                                        \
