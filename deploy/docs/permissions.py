@@ -94,8 +94,9 @@ reason for each rule, and [admission policies](threat-model.md#a-compromised-con
 controller further. Node agents and worker pods have no permissions. The reference CSI driver has
 [its own role](../../csi/rbac.yaml).
 
-The table counts cluster-wide pairs of resource and verb. In parentheses are those with a verb other
-than `get`, `list` or `watch`. Each installation includes the roles of those above it.
+The following table shows how many cluster-wide permissions each installation grants, counting each
+verb on each resource as one permission. The numbers in parentheses exclude the read-only verbs
+`get`, `list` and `watch`. Each installation includes all roles from the preceding rows.
 
 | Installation | Controller | Gateway |
 | --- | --- | --- |
