@@ -553,6 +553,26 @@ static void undo_has_the_last_write(void)
     undo_and_expect(restore, STOP, "last");
 }
 
+static void keep_writes_after_the_undo(void)
+{
+    prepare(1, 1, "Retain");
+    world.guards_later = false;
+
+    const json_t *old = volume_of(claim_of("db", 0));
+    const json_t *restore = create_restore("back", STOP);
+    sim_await(dc_json_bool(sim_latest(restore), "status.replacing"));
+    sim_stop_controller();
+    sim_patch(get_set(), "{spec: {replicas: 1}}");
+    write_all(1, "last");
+    sim_start_controller(NULL);
+    await_end(restore, "Succeeded", "Complete", "");
+    sim_settle();
+    assert_non_null(sim_latest(old));
+    assert_string_equal(dc_json_annotation(sim_latest(old), DC_PREFIX "kept-because"),
+                        "MaybeUsed");
+    assert_true(!sim_is_calm() || sim_events(restore, "OldVolumeKept") == 1);
+}
+
 static void go_on_without_an_undo(void)
 {
     prepare(1, 1, "Retain");
@@ -717,6 +737,7 @@ static const struct sim_scenario scenarios[] = {
     SCENARIO(undo_without_a_workload, .max_runs = 1),
     SCENARIO(keep_the_source_of_a_claim, .max_runs = 3),
     SCENARIO(undo_has_the_last_write, .max_runs = 1),
+    SCENARIO(keep_writes_after_the_undo, .max_runs = 1),
     SCENARIO(go_on_without_an_undo, .max_runs = 2),
     SCENARIO(go_on_when_the_undo_is_refused, .max_runs = 1, .serve = refuse_snapshots,
              .allows = SIM_FORBIDDEN),

@@ -223,8 +223,11 @@ static void observe_volume(const json_t *volume, size_t i, struct dc_wr_observat
     observe_pv(s, x, v);
     if (v->claim.is == DC_WR_OLD)
         x->old_pv = json_object_get(pvs, dc_json_text_or_empty(x->claim, "spec.volumeName"));
+    if (!dc_json_text_is(x->old_pv, "spec.claimRef.uid", dc_uid(x->claim)))
+        return;
+    v->claim.endangers_writes =
+        dc_wr_endangers_writes(x->old_pv, json_object_get(s->found, "pods"));
     v->claim.endangers_snapshots =
-        dc_json_text_is(x->old_pv, "spec.claimRef.uid", dc_uid(x->claim)) &&
         dc_wr_endangers_snapshots(x->old_pv, json_object_get(s->found, "classes"));
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * restores/old_volumes.c - keeps a replaced PV for as long as its snapshots may depend on it (I20).
+ * restores/old_volumes.c - keeps a replaced PV if deleting it could destroy data (I20).
  *
  * Some drivers store snapshots inside their volume. Deleting the old volume would then destroy the
  * undo snapshot and every earlier one. The record is on the PV, because it outlives the restore.
@@ -54,7 +54,38 @@ void dc_wr_keep_old_volume(struct dc_outcome *out, const json_t *volume, const j
                  dc_name(volume), dc_name(claim));
 }
 
-/* --- Freeing it --- */
+/* --- Writes that the undo snapshot lacks --- */
+
+bool dc_wr_endangers_writes(const json_t *volume, const json_t *pods)
+{
+    const json_t *pod;
+    size_t i;
+
+    if (!dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY) ||
+        (dc_volume_is_retained(volume) && !dc_wr_is_kept_for_snapshots(volume)))
+        return false;
+    json_array_foreach (pods, i, pod)
+        if (dc_json_str(pod, "spec.nodeName") &&
+            dc_wr_pod_holds(pod, dc_json_text_or_empty(volume, "spec.claimRef.name")))
+            return true;
+    return false;
+}
+
+void dc_wr_keep_written_volume(struct dc_outcome *out, const json_t *volume,
+                               const json_t *claim)
+{
+    char owner[DC_CLAIM_TEXT_SIZE];
+
+    dc_keep_volume(out, volume, DC_KEPT_MAYBE_USED,
+                   dc_claim_text(dc_namespace(claim), dc_name(claim), owner));
+    dc_add_event(
+        out, DC_KUBE_WARNING, "OldVolumeKept",
+        "the old PV %s of PVC %s is kept, because a pod used it after the undo snapshot "
+        "was taken. If you do not need its data, ask an administrator to free it",
+        dc_name(volume), dc_name(claim));
+}
+
+/* --- Freeing a PV after its last snapshot --- */
 
 static void restore_policy(const json_t *volume, struct dc_outcome *out)
 {

@@ -114,6 +114,8 @@ enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i)
         return v->copy.exists && !v->copy.lacks_clone ? DC_WR_WAIT_FOR_COPY : DC_WR_COPY;
     if (!v->volume.kept)
         return DC_WR_KEEP;
+    if (o->undo.phase == DC_WR_UNDO_READY && v->claim.endangers_writes)
+        return DC_WR_KEEP_WRITTEN;
     return o->replacing ? replace_claim(v) : DC_WR_COMPLETE;
 }
 

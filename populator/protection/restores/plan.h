@@ -47,6 +47,8 @@ struct dc_wr_volume {
         bool refilled; /* a DataVolume would create it again, and fill it from its source */
         /* Deleting it would delete its volume, and perhaps that volume's snapshots. */
         bool endangers_snapshots;
+        /* A pod may be writing to it, and its volume is not kept. */
+        bool endangers_writes;
     } claim;
     bool noted; /* the status says which PersistentVolume it is */
     struct {
@@ -67,7 +69,8 @@ enum dc_wr_step {
     DC_WR_WAIT_FOR_COPY,
     DC_WR_NOTE, /* into the status, with the next one that is written */
     DC_WR_KEEP,
-    DC_WR_COMPLETE, /* until `replacing` */
+    DC_WR_COMPLETE,     /* until `replacing` */
+    DC_WR_KEEP_WRITTEN, /* Keep an old volume that was used after the undo snapshot. */
     DC_WR_KEEP_OLD,
     DC_WR_MARK_DATA_VOLUME,
     DC_WR_DELETE_COPY,

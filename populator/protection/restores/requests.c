@@ -53,6 +53,8 @@ static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, 
         if (!x->copy)
             dc_create_claim(s->view, json_object_get(x->volume, "claim"),
                             dc_wr_copy_make(s->restore, x->volume), out);
+    } else if (step == DC_WR_KEEP_WRITTEN) {
+        dc_wr_keep_written_volume(out, x->old_pv, x->claim);
     } else if (step == DC_WR_KEEP_OLD) {
         dc_wr_keep_old_volume(out, x->old_pv, x->claim);
     } else if (step == DC_WR_SET_ASIDE) {

@@ -120,7 +120,7 @@ json_t *dc_wr_undo_make(const struct dc_wr_observation *s);
 bool dc_wr_note_undo(json_t *status, const struct dc_wr_observation *s,
                      const struct dc_wr_plan *plan, const char *now);
 
-/* --- old_volumes.c: replaced PVs that snapshots may depend on --- */
+/* --- old_volumes.c: replaced PVs that must not be deleted yet --- */
 
 /* Whether deleting the PV's PVC may destroy snapshots. classes is an array of StorageClasses. */
 bool dc_wr_endangers_snapshots(const json_t *volume, const json_t *classes);
@@ -128,6 +128,10 @@ void dc_wr_keep_old_volume(struct dc_outcome *out, const json_t *volume, const j
 bool dc_wr_is_kept_for_snapshots(const json_t *volume);
 /* Gives such a PV its reclaim policy back when its last snapshot is gone. */
 extern const struct dc_reconciler dc_wr_old_volume_reconciler;
+/* Whether one of these pods uses the PV, and deleting its PVC would destroy what the pod writes. */
+bool dc_wr_endangers_writes(const json_t *volume, const json_t *pods);
+void dc_wr_keep_written_volume(struct dc_outcome *out, const json_t *volume,
+                               const json_t *claim);
 
 /* --- status.c --- */
 
