@@ -8,7 +8,7 @@ decant_room(runtime CONVERSION
         process/controllers.c process/http.c process/leader.c process/metrics.c
         process/program.c process/runtime.c process/settings.c
         schedule/schedule.c schedule/scheduled_snapshot.c
-        storage/bundle.c storage/claim_data.c storage/class_lookup.c
+        storage/bundle.c storage/claim_data.c storage/class_lookup.c storage/pending_clones.c
         storage/destroy.c storage/kept_volume.c storage/new_claim.c storage/private_storage.c storage/storage_class.c
         storage/driver_errors.c storage/driver_variants.c storage/drivers.c storage/traits.c storage/volume_snapshots.c
     LINK decant_base decant_web decant_net decant_kube decant_rpc PkgConfig::OPENSSL)

@@ -249,6 +249,25 @@ static void snapshot_may_need_its_volume(void)
     assert_null(sim_latest(snapshot));
 }
 
+static void class_gets_another_driver(void)
+{
+    const json_t *class = sim_get(DC_KUBE_STORAGECLASS, NULL, "fast");
+
+    sim_patch(class, "{metadata: {annotations: {" SIM_SNAPSHOTS_OUTLIVE ": null}}}");
+    prepare_cron(ONCE);
+    guard_object(get_image());
+    sim_patch(sim_get(DC_KUBE_STORAGEPROFILE, NULL, "fast"),
+              "{spec: {dataImportCronSourceFormat: snapshot}}");
+    sim_await(sim_kind(get_image()) == DC_KUBE_SNAPSHOT);
+    sim_stop_controller();
+    sim_delete(class);
+    sim_create("{kind: StorageClass, provisioner: ebs.csi.aws.com, "
+               "metadata: {name: fast, annotations: {" SIM_SNAPSHOTS_OUTLIVE ": 'true'}}}");
+    sim_start_controller(NULL);
+    sim_settle();
+    assert_int_equal(sim_count(DC_KUBE_DATAVOLUME, NS), 1);
+}
+
 static void profile_asks_for_claims_again(void)
 {
     const json_t *cron = prepare_cron(ONCE), *claim = get_image();
@@ -384,6 +403,21 @@ static void restored_image_stays(void)
                             "storage.prePopulated: os-0123456789ab}}, spec: {source: " HTTP
                             ", storage: {" SIZED "}}}"));
     sim_settle();
+}
+
+static void restored_snapshot_stays(void)
+{
+    prepare_cron(ONCE);
+    sim_pause(&sim_snapshotter, true);
+    const json_t *snapshot = sim_create("{kind: VolumeSnapshot, metadata: {namespace: " NS
+                                        ", name: os-0123456789ab, labels: {" LABEL ": cron}}, "
+                                        "spec: {source: {volumeSnapshotContentName: late}}}");
+
+    sim_patch_status(snapshot,
+                     "{status: {error: {message: 'VolumeSnapshotContent is missing'}}}");
+    sim_settle();
+    assert_true(dc_json_at(sim_latest(snapshot), "status.error") &&
+                !dc_json_is_deleting(sim_latest(snapshot)));
 }
 
 /* The cache shows the label that somebody has just taken off. */
@@ -681,6 +715,8 @@ const struct sim_scenario cron_scenarios[] = {
     {SCENARIO(needed_images_stay), .check = check_images, .max_runs = 4},
     {SCENARIO(last_good_image_stays), .max_runs = 2},
     {SCENARIO(restored_image_stays), .max_runs = 1},
+    {SCENARIO(restored_snapshot_stays), .max_runs = 1},
+    {SCENARIO(class_gets_another_driver), .max_runs = 1},
     {SCENARIO(label_goes_just_in_time), .max_runs = 1},
     {SCENARIO(image_was_never_filled), .max_runs = 1},
     {SCENARIO(datavolume_is_newer_than_the_snapshot), .max_runs = 1},

@@ -10,6 +10,7 @@
 
 #include "base/num.h"
 #include "runtime/storage/claim_data.h"
+#include "runtime/storage/pending_clones.h"
 #include "runtime/storage/storage_class.h"
 #include "runtime/storage/traits.h"
 
@@ -150,15 +151,18 @@ static void observe_snapshot(const json_t *snapshot, struct dc_ic_image *ret)
 {
     const char *used = dc_json_annotation(snapshot, DC_IC_NOTE_USED);
     bool ready = dc_json_bool(snapshot, "status.readyToUse");
+    /* A snapshot that already exists in the storage system can report a temporary error. */
+    bool was_never_taken = dc_json_at(snapshot, "status.error") &&
+                           !dc_json_at(snapshot, "status.creationTime") &&
+                           !dc_json_at(snapshot, "spec.source.volumeSnapshotContentName");
 
-    *ret =
-        (struct dc_ic_image){.name = dc_name(snapshot),
-                             .used = used ? used : "",
-                             .problem = "",
-                             .step = ready ? DC_IC_COMPLETE : DC_IC_RUNNING,
-                             .deleting = dc_json_is_deleting(snapshot),
-                             .may_have_data = !ready && !dc_json_at(snapshot, "status.error"),
-                             .snapshot = true};
+    *ret = (struct dc_ic_image){.name = dc_name(snapshot),
+                                .used = used ? used : "",
+                                .problem = "",
+                                .step = ready ? DC_IC_COMPLETE : DC_IC_RUNNING,
+                                .deleting = dc_json_is_deleting(snapshot),
+                                .may_have_data = !ready && !was_never_taken,
+                                .snapshot = true};
 }
 
 static void observe_lone_claim(struct dc_view *v, const json_t *claim, struct dc_ic_image *ret)
@@ -236,6 +240,15 @@ static bool has_data_of_snapshot(const json_t *claim, const json_t *snapshot)
                       is_taken_of(snapshot, claim)));
 }
 
+/* The PV decides, because the StorageClass may have been recreated for another driver. */
+static bool snapshots_outlive_claim(struct dc_view *v, const json_t *claim)
+{
+    const json_t *volume =
+        dc_view_get(v, DC_KUBE_PV, NULL, dc_json_text_or_empty(claim, "spec.volumeName"));
+
+    return volume && dc_volume_traits(volume, dc_class_of(v, claim)).snapshots_outlive_volume;
+}
+
 bool dc_ic_observe_image(struct dc_view *v, const char *ns, const char *name,
                          struct dc_ic_image *ret)
 {
@@ -251,10 +264,8 @@ bool dc_ic_observe_image(struct dc_view *v, const char *ns, const char *name,
         /* Only then does the snapshot stand for its data. */
         ret->has_claim = dv && !dc_json_is_deleting(dv) &&
                          (is_taken_of(snapshot, dv) || is_restored_from(dv, snapshot));
-        ret->needs_claim =
-            ret->has_claim && !is_restored_from(dv, snapshot) &&
-            !dc_class_traits(dc_class_of(v, dc_view_get(v, DC_KUBE_PVC, ns, name)))
-                 .snapshots_outlive_volume;
+        ret->needs_claim = ret->has_claim && !is_restored_from(dv, snapshot) &&
+                           !snapshots_outlive_claim(v, dc_view_get(v, DC_KUBE_PVC, ns, name));
         return true;
     }
     if (kind == DC_KUBE_PVC) {
@@ -316,94 +327,40 @@ void dc_ic_choose_image_name(struct dc_view *v, const json_t *cron, const char *
 
 /* --- Who needs one --- */
 
-#define KEY_SIZE 320 /* a kind and a name */
-
-static const char *make_key(const char *kind, const char *name, char ret[KEY_SIZE])
-{
-    (void)snprintf(ret, KEY_SIZE, "%s/%s", kind, name);
-    return ret;
-}
-
-/* ref: {kind, name, namespace}, in object. */
-static void add_reference(const json_t *object, const json_t *ref, struct dc_keys *ret)
-{
-    const char *ns = dc_json_text_or_empty(ref, "namespace");
-    char key[KEY_SIZE];
-
-    if (ref)
-        dc_keys_add(ret, ns[0] ? ns : dc_namespace(object),
-                    make_key(dc_json_text_or_empty(ref, "kind"),
-                             dc_json_text_or_empty(ref, "name"), key));
-}
-
-static void add_clone_key(const json_t *clone, struct dc_keys *ret)
-{
-    add_reference(clone, dc_json_at(clone, "spec.source"), ret);
-}
-
-static void add_claim_key(const json_t *claim, struct dc_keys *ret)
-{
-    char key[KEY_SIZE];
-
-    if (dc_json_text_is(claim, "status.phase", "Bound"))
-        return;
-    if (dc_is_translated(claim))
-        dc_keys_add(ret, dc_namespace(claim),
-                    make_key(dc_claim_source_kind(claim), dc_claim_source_name(claim), key));
-    else
-        add_reference(claim, dc_json_at(claim, "spec.dataSourceRef"), ret);
-}
-
 /* Of a DataSource, or of a DataVolume that may not have its Clone yet. */
 static void add_source_key(const json_t *object, struct dc_keys *ret)
 {
     const struct dc_ds_ref ref =
         dc_ds_read_source(dc_json_at(object, "spec.source"), dc_namespace(object));
-    char key[KEY_SIZE];
+    char key[DC_SOURCE_KEY_SIZE];
 
     if ((ref.kind == DC_DS_CLAIM || ref.kind == DC_DS_SNAPSHOT) &&
         !dc_json_text_is(object, "status.phase", "Succeeded"))
         dc_keys_add(
             ret, ref.ns,
-            make_key(ref.kind == DC_DS_CLAIM ? "PersistentVolumeClaim" : "VolumeSnapshot",
-                     ref.name, key));
+            dc_source_key(ref.kind == DC_DS_CLAIM ? "PersistentVolumeClaim" : "VolumeSnapshot",
+                          ref.name, key));
 }
 
-/* By the namespace and make_key() of what they read. */
-static const struct dc_index clones = {DC_KUBE_CLONE, add_clone_key};
-static const struct dc_index unbound_claims = {DC_KUBE_PVC, add_claim_key};
+/* By the namespace and dc_source_key() of what they read. */
 static const struct dc_index datavolumes = {DC_KUBE_DATAVOLUME, add_source_key};
 static const struct dc_index datasources = {DC_KUBE_DATASOURCE, add_source_key};
-
-/* A DataVolume deletes its Clone when it is done; other Clones stay, and their claims are bound then. */
-static bool is_unfinished(struct dc_view *v, const json_t *clone)
-{
-    char key[KEY_SIZE];
-
-    return has_datavolume(clone) || dc_view_count(v, &unbound_claims, dc_namespace(clone),
-                                                  make_key("Clone", dc_name(clone), key)) > 0;
-}
 
 /* By anybody but the cron's own DataSource. A claim may also name the image itself, for the CSI driver. */
 static bool is_needed(struct dc_view *v, const json_t *cron, const char *kind, const char *name)
 {
     const char *ns = dc_namespace(cron);
-    char key[KEY_SIZE];
-    const json_t *found = dc_view_find(v, &datasources, ns, make_key(kind, name, key)), *object;
+    char key[DC_SOURCE_KEY_SIZE];
+    const json_t *found = dc_view_find(v, &datasources, ns, dc_source_key(kind, name, key));
+    const json_t *object;
     size_t i;
 
     json_array_foreach (found, i, object)
         if (strcmp(dc_namespace(object), ns) != 0 ||
             !dc_json_text_is(cron, "spec.managedDataSource", dc_name(object)))
             return true;
-    if (dc_view_count(v, &datavolumes, ns, key) > 0 ||
-        dc_view_count(v, &unbound_claims, ns, key) > 0)
-        return true;
-    found = dc_view_find(v, &clones, ns, key);
-    json_array_foreach (found, i, object)
-        if (is_unfinished(v, object))
-            return true;
-    return false;
+    return dc_view_count(v, &datavolumes, ns, key) > 0 ||
+           dc_has_pending_clone(v, ns, key, NULL);
 }
 
 static bool is_image_needed(struct dc_view *v, const json_t *cron,

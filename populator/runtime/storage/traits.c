@@ -125,7 +125,12 @@ struct dc_storage_traits dc_class_traits(const json_t *class)
 struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *class)
 {
     const char *driver = dc_json_str(volume, "spec.csi.driver");
+    struct dc_storage_traits traits =
+        resolve_traits(driver ? driver : dc_json_text_or_empty(class, "provisioner"),
+                       dc_json_str(volume, "spec.csi.volumeAttributes.encrypted"), class);
 
-    return resolve_traits(driver ? driver : dc_json_text_or_empty(class, "provisioner"),
-                          dc_json_str(volume, "spec.csi.volumeAttributes.encrypted"), class);
+    /* A StorageClass that was recreated for another driver cannot permit deleting this PV. */
+    if (driver && !dc_json_text_is(class, "provisioner", driver))
+        traits.snapshots_outlive_volume &= dc_driver_traits(driver)->snapshots_outlive_volume;
+    return traits;
 }
