@@ -80,6 +80,47 @@ void schedule_keeps_two(void)
                        dc_json_str(last, "status.startTime")) >= 0);
 }
 
+void schedule_keeps_a_lost_volume(void)
+{
+    const json_t *schedule = create_schedule("schedule: '@hourly', snapshotsToKeep: 1");
+
+    (void)await_member(schedule, 1);
+    sim_delete(sim_get(DC_KUBE_PVC, NS, "data"));
+    sim_await(!sim_get(DC_KUBE_PVC, NS, "data"));
+    (void)sim_create_filled_claim(NS, "data", "empty");
+    (void)await_member(schedule, 2);
+    (void)await_member(schedule, 3);
+    expect_members(schedule, "1 3");
+}
+
+/* The PVC stays Pending, because its StorageClass does not exist. */
+static const json_t *create_waiting_clone(const char *ns, const json_t *snapshot)
+{
+    const json_t *volume = json_array_get(dc_json_at(snapshot, "status.volumes"), 0);
+
+    sim_create("{kind: Clone, metadata: {namespace: %s, name: copy}, "
+               "spec: {source: {kind: VolumeSnapshot, namespace: " NS ", name: %s}}}",
+               ns, dc_json_str(volume, "volumeSnapshotName"));
+    return sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: %s, name: copy}, "
+                      "spec: {storageClassName: none, accessModes: [ReadWriteOnce], "
+                      "resources: {requests: {storage: 1Gi}}, "
+                      "dataSourceRef: {apiGroup: " DC_KUBE_GROUP ", kind: Clone, name: copy}}}",
+                      ns);
+}
+
+void schedule_waits_for_a_clone(void)
+{
+    const json_t *schedule = create_schedule("schedule: '@hourly', snapshotsToKeep: 1");
+    const json_t *claim = create_waiting_clone(NS, await_member(schedule, 1));
+
+    sim_create("{kind: Namespace, metadata: {name: stranger}}");
+    (void)create_waiting_clone("stranger", await_member(schedule, 2));
+    (void)await_member(schedule, 3);
+    expect_members(schedule, "1 3");
+    sim_delete(claim);
+    expect_members(schedule, "3");
+}
+
 void schedule_passes_over_a_pending_claim(void)
 {
     (void)sim_create_filled_claim(NS, "data", "v1");

@@ -35,6 +35,8 @@ void remove_group_class(void);
 /* --- Scenarios of snapshot_schedules.c --- */
 
 void schedule_keeps_two(void);
+void schedule_keeps_a_lost_volume(void);
+void schedule_waits_for_a_clone(void);
 void schedule_is_checked_at_once(void);
 void schedule_passes_over_a_pending_claim(void);
 void schedule_for_weeks(void);

@@ -12,6 +12,7 @@
 #include "base/num.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "runtime/storage/destroy.h"
+#include "runtime/storage/pending_clones.h"
 #include "snapshots/schedule_check.h"
 #include "snapshots/schedule_plan.h"
 #include "snapshots/snapshot_limit.h"
@@ -72,6 +73,23 @@ static bool is_read_by_any(const json_t *snapshot, const json_t *readers)
     return false;
 }
 
+/* Other namespaces do not count, or any tenant could block the deletion of a snapshot. */
+static bool is_being_cloned(struct dc_view *v, const json_t *snapshot)
+{
+    const char *ns = dc_namespace(snapshot);
+    char key[DC_SOURCE_KEY_SIZE];
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume) {
+        const char *name = dc_json_text_or_empty(volume, "volumeSnapshotName");
+
+        if (dc_has_pending_clone(v, ns, dc_source_key("VolumeSnapshot", name, key), ns))
+            return true;
+    }
+    return false;
+}
+
 /* --- The snapshots of a schedule --- */
 
 /* The storage's clock may be behind ours. */
@@ -109,7 +127,8 @@ static struct dc_ws_taken *observe_members(struct dc_view *v, const char *ns,
         return NULL;
     json_array_foreach (members, i, member)
         taken[i] = observe_taken(member, is_read_by_any(member, restores) ||
-                                             is_read_by_any(member, exports));
+                                             is_read_by_any(member, exports) ||
+                                             is_being_cloned(v, member));
     return taken;
 }
 

@@ -8,9 +8,45 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "chain/lineage.h"
 #include "decant/cleanup.h"
 
 /* --- Retention --- */
+
+static struct dc_lineage get_lineage(const json_t *volume)
+{
+    return dc_lineage_parse(
+        dc_json_annotation(json_object_get(volume, "claim"), DC_NOTE_LINEAGE));
+}
+
+/* Kubernetes names the PVC of an ephemeral volume POD-VOLUME, and discards it with the pod. */
+static bool is_ephemeral(const json_t *snapshot, const char *claim)
+{
+    const char *pod = dc_json_text_or_empty(snapshot, "spec.source.name");
+    const json_t *volumes = dc_json_at(snapshot, "status.workload.spec.volumes");
+    const size_t len = strlen(pod);
+
+    return strncmp(claim, pod, len) == 0 && claim[len] == '-' &&
+           json_object_get(dc_json_find(volumes, "name", claim + len + 1), "ephemeral");
+}
+
+/* A PVC that was deleted and recreated empty has the same name, but none of the data (I20). */
+static bool continues_claim(const struct dc_ws_taken *later, const struct dc_ws_taken *earlier,
+                            const char *claim)
+{
+    const json_t *volume = dc_json_find(later->volumes, "claimName", claim);
+
+    if (!volume)
+        return false;
+    const struct dc_lineage after = get_lineage(volume);
+    const struct dc_lineage before =
+        get_lineage(dc_json_find(earlier->volumes, "claimName", claim));
+
+    /* Snapshots of older releases have no lineage. */
+    return !before.line[0] || !after.line[0] || strcmp(before.line, after.line) == 0 ||
+           dc_lineage_descends(&after, before.line, earlier->name) ||
+           is_ephemeral(earlier->object, claim);
+}
 
 /* One that cannot be restored just now does not stand in for one that can. */
 static bool has_later_copy(const struct dc_ws_taken *taken, size_t n, size_t i,
@@ -18,7 +54,7 @@ static bool has_later_copy(const struct dc_ws_taken *taken, size_t n, size_t i,
 {
     for (size_t j = i + 1; j < n; j++)
         if (taken[j].succeeded && (taken[j].ready || !taken[i].ready) &&
-            dc_json_find(taken[j].volumes, "claimName", claim))
+            continues_claim(&taken[j], &taken[i], claim))
             return true;
     return false;
 }

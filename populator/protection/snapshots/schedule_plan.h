@@ -31,7 +31,7 @@ struct dc_ws_taken {
     bool ended, succeeded;
     bool ready;            /* it can be restored                           */
     bool whole;            /* ... and has all claims                       */
-    bool in_use;           /* a restore or an export reads it              */
+    bool in_use;           /* a restore, an export or a clone reads it     */
     bool was_tried;        /* its delete was refused, or that of a later one: others go first */
     bool held;             /* spec.hold */
     const char *missing;   /* a claim that it has left out; NULL: none     */
@@ -40,7 +40,7 @@ struct dc_ws_taken {
     int64_t deadline_s;    /* until when they had to be                    */
 };
 
-/* A claim that no later snapshot has; NULL: there is none. Borrowed. */
+/* A PVC whose data no later snapshot continues; NULL: there is none. Borrowed. */
 const char *dc_ws_find_last_copy(const struct dc_ws_taken *taken, size_t n, size_t i);
 /* Whether neither retention nor ttlSeconds may delete taken[i]. */
 bool dc_ws_must_stay(const struct dc_ws_taken *taken, size_t n, size_t i);

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
+#include "chain/lineage.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "snapshots/controller.h"
 #include "snapshots/schedule_plan.h"
@@ -233,6 +234,45 @@ static void what_a_schedule_creates(void **state)
     assert_true(json_equal(json_object_get(made, "spec"), spec));
 }
 
+static json_t *make_volumes(const char *claim, const char *lineage)
+{
+    return json_pack("[{ss s{s{s{ss*}}}}]", "claimName", claim, "claim", "metadata",
+                     "annotations", DC_NOTE_LINEAGE, lineage);
+}
+
+static void a_recreated_claim_is_no_copy(void **state)
+{
+    static const struct {
+        const char *claim, *before, *after;
+        bool stays;
+    } rows[] = {
+        {"db-data", "line=a", "line=a", false},
+        {"db-data", "line=a", "line=b", true},
+        {"db-data", "line=a", "line=b after=a@1767574800", false},
+        {"db-data", "line=a", "line=b after=a@1767574799", true},
+        {"db-data", NULL, "line=b", false},
+        {"db-data", "line=a", NULL, false},
+        {"db-scratch", "line=a", "line=b", false},
+    };
+    dc_autojson json_t *of_pod = json_pack(
+        "{s{s{ss}} s{s{s{s[{ss} {ss s{}}]}}}}", "spec", "source", "name", "db", "status",
+        "workload", "spec", "volumes", "name", "data", "name", "scratch", "ephemeral");
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *before = make_volumes(rows[i].claim, rows[i].before);
+        dc_autojson json_t *after = make_volumes(rows[i].claim, rows[i].after);
+        struct dc_ws_taken taken[TAKEN_MAX];
+        const size_t n = make_taken("g1 g2", taken);
+
+        taken[0].name = "db-20260105-010000";
+        taken[0].object = of_pod;
+        taken[0].volumes = before;
+        taken[1].volumes = after;
+        assert_int_equal(dc_ws_must_stay(taken, n, 0), rows[i].stays);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -240,6 +280,7 @@ int main(void)
         cmocka_unit_test(what_keeps_it_from_working),
         cmocka_unit_test(when_one_is_overdue),
         cmocka_unit_test(the_last_copy_is_named),
+        cmocka_unit_test(a_recreated_claim_is_no_copy),
         cmocka_unit_test(a_snapshot_that_is_starting),
         cmocka_unit_test(what_a_schedule_creates),
     };
