@@ -109,7 +109,8 @@ static void parts_are_handed_on_in_order(void **state)
         for (size_t k = 1; t_server_request(s.server, k); k++)
             assert_non_null(strstr(t_server_request(s.server, k), "If-Range: " V1));
         assert_int_equal(s.t.src->retries, 0);
-        assert_in_range(s.peak, WIDTH * PART, s.ahead.window_bytes);
+        /* Some of the oldest part may be delivered by the time that the last one is requested. */
+        assert_in_range(s.peak, (WIDTH - 1) * PART + 1, s.ahead.window_bytes);
         end(&s);
     }
 }
