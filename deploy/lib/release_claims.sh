@@ -39,26 +39,52 @@ detach_hidden()
 
 # discard_volume VOLUME CLAIM-UID: one that was made for the hidden claim, and is still its own, is
 # half-written and goes with it. One that was given to a user's claim stays, and so does one that somebody
-# else had made. So does a file system, whose directory other volumes may share.
+# else had made. So does a file system, whose directory other volumes may share, and a PV that
+# the controller has decided to keep.
 discard_volume()
 {
     kubectl get pv "$1" -o json --ignore-not-found | jq -e --arg uid "$2" '.spec.claimRef.uid == $uid and
         .spec.persistentVolumeReclaimPolicy == "Retain" and .spec.volumeMode == "Block" and
         (.metadata.annotations["pv.kubernetes.io/bound-by-controller"] | not) and
+        (.metadata.annotations["populator.cdi.kubevirt.io/kept-because"] | not) and
         .metadata.annotations["pv.kubernetes.io/provisioned-by"]' >/dev/null || return 0
     kubectl patch pv "$1" -p '{"spec": {"persistentVolumeReclaimPolicy": "Delete"}}'
 }
 
+# retain_volume PVC-UID: keep the PV that was provisioned for the PVC. Fails if there is none yet.
+retain_volume()
+{
+    local volume
+    volume=$(kubectl get pv -o json | jq -er --arg uid "$1" \
+        'first(.items[] | select(.spec.claimRef.uid == $uid or (.metadata.name | endswith($uid)))).metadata.name') || return
+    kubectl patch pv "$volume" -p '{"spec": {"persistentVolumeReclaimPolicy": "Retain"}}'
+}
+
+# discard_claims KUBECTL-GET-OPTION...: delete these temporary PVCs. A shared directory, or any volume after a restore
+# of etcd, may contain users' data. Its PV is retained first.
+discard_claims()
+{
+    local namespace name uid may_have_data volume
+    while read -r namespace name uid may_have_data volume; do
+        if [[ $may_have_data == false ]]; then
+            [[ -z $volume ]] || discard_volume "$volume" "$uid"
+        elif ! retain_volume "$uid"; then
+            say "PVC $namespace/$name stays, because its volume may contain users' data. Set its PV's reclaim policy to Retain before you delete it"
+            drop_finalizer "$namespace" "$name" "$PRIME_FINALIZER"
+            continue
+        fi
+        kubectl -n "$namespace" delete pvc "$name" --wait=false --ignore-not-found
+        drop_finalizer "$namespace" "$name" "$PRIME_FINALIZER"
+    done < <(kubectl get pvc "$@" -o json | jq -r --arg group "$GROUP" '.items[] | .metadata as $m |
+        ($m.annotations["\($group)/etcd-restored"] != null or
+            ($m.labels["\($group)/provisions-for"] != null and $m.annotations["\($group)/private-storage"] == "false")) as $data |
+        "\($m.namespace) \($m.name) \($m.uid) \($data) \(.spec.volumeName // "")"')
+}
+
 discard_hidden()
 {
-    local name volume uid
-    while read -r name uid volume; do
-        [[ -z $volume ]] || discard_volume "$volume" "$uid"
-        kubectl -n "$VOLUMES" delete pvc "$name" --wait=false --ignore-not-found
-        drop_finalizer "$VOLUMES" "$name" "$PRIME_FINALIZER"
-    done < <(kubectl -n "$VOLUMES" get pvc -l "$MADE" -o json |
-        jq -r '.items[] | "\(.metadata.name) \(.metadata.uid) \(.spec.volumeName // "")"')
-    kubectl delete pvc --all-namespaces -l populator.cdi.kubevirt.io/provisions-for --wait=false >/dev/null
+    discard_claims -n "$VOLUMES" -l "$MADE"
+    discard_claims --all-namespaces -l "$GROUP/provisions-for"
     kubectl delete storageclasses -l "$MADE" --wait=false >/dev/null
     # Second names of volumes that were copied: their policy is Retain, so that the volumes themselves stay.
     # shellcheck disable=SC2016 # jq's own variable
