@@ -129,8 +129,9 @@ struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *cl
         resolve_traits(driver ? driver : dc_json_text_or_empty(class, "provisioner"),
                        dc_json_str(volume, "spec.csi.volumeAttributes.encrypted"), class);
 
-    /* A StorageClass that was recreated for another driver cannot permit deleting this PV. */
-    if (driver && !dc_json_text_is(class, "provisioner", driver))
-        traits.snapshots_outlive_volume &= dc_driver_traits(driver)->snapshots_outlive_volume;
+    /* The PV's own StorageClass is gone, and may have declared that snapshots need their volume. */
+    if (driver && dc_json_str(volume, "spec.storageClassName") &&
+        !dc_json_text_is(class, "provisioner", driver))
+        traits.snapshots_outlive_volume = false;
     return traits;
 }

@@ -122,9 +122,21 @@ static void only_limits_on_the_count_are_recognised(void **state)
         dc_is_snapshot_limit_error("code = ResourceExhausted desc = no space for a snapshot"));
 }
 
+static void a_deleted_class_permits_no_deletion(void **state)
+{
+    dc_autojson json_t *class = json_pack("{ss}", "provisioner", "ebs.csi.aws.com");
+    dc_autojson json_t *volume = json_pack("{s{ss s{ss}}}", "spec", "storageClassName", "gp3",
+                                           "csi", "driver", "ebs.csi.aws.com");
+
+    (void)state;
+    assert_true(dc_volume_traits(volume, class).snapshots_outlive_volume);
+    assert_false(dc_volume_traits(volume, NULL).snapshots_outlive_volume);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_deleted_class_permits_no_deletion),
         cmocka_unit_test(only_limits_on_the_count_are_recognised),
         cmocka_unit_test(volumes_keep_their_own_driver),
         cmocka_unit_test(parameters_count),
