@@ -455,16 +455,36 @@ static void backs_up_a_workload(void)
     assert_string_equal(sim_bucket_recover(BUCKET "/db", "logs"), "shop-monday-logs");
 }
 
-/* Kubernetes gives a claim any volume that is Available, whatever source it names. */
-static void refuses_an_unfilled_copy(void)
+/* Kubernetes binds a PVC to any Available PV that its selector allows, whatever its source is. */
+static const json_t *create_available_volume(void)
 {
-    prepare_backups("shop");
     sim_set_content_at("other", "somebody else's");
-    sim_create(
+    return sim_create(
         "{kind: PersistentVolume, metadata: {name: other}, spec: {csi: {driver: " SIM_DRIVER
         ", volumeHandle: other}, "
         "storageClassName: fast, volumeMode: Block, accessModes: [ReadWriteOnce], capacity: "
         "{storage: 1Gi}}}");
+}
+
+static void leaves_an_available_volume(void)
+{
+    prepare_backups("shop");
+    const json_t *volume = create_available_volume();
+
+    sim_pause(&copier, true);
+    const json_t *export = back_up("shop", "monday", "db");
+    sim_run_for(SIM_MINUTE);
+    assert_true(dc_json_text_is(sim_latest(volume), "status.phase", "Available"));
+    sim_pause(&copier, false);
+    sim_await(export_is(export, "Succeeded", "Pushed"));
+}
+
+/* The label stands in for a PVC of an earlier release, which has no selector. */
+static void refuses_an_unfilled_copy(void)
+{
+    prepare_backups("shop");
+    sim_patch(create_available_volume(),
+              "{metadata: {labels: {" DC_LABEL_TEMPORARY ": none}}}");
     sim_pause(&copier, true);
     const json_t *export = back_up("shop", "monday", "db");
     sim_await(dc_json_text_is(sim_get(DC_KUBE_PV, NULL, "other"), "status.phase", "Bound"));
@@ -715,6 +735,7 @@ static const struct sim_scenario scenarios[] = {
     WITH_AGENTS(backs_up_a_workload, .allows = SIM_FORBIDDEN, .max_runs = 24),
     WITH_AGENTS(encrypts_a_workload, .max_runs = 3),
     WITH_AGENTS(released_agents_never_encrypt, .max_runs = 2),
+    WITH_AGENTS(leaves_an_available_volume, .max_runs = 1),
     WITH_AGENTS(refuses_an_unfilled_copy, .max_runs = 1),
     WITH_AGENTS(two_pushes_compete, .max_runs = 8),
     WITH_AGENTS(released_agents_push, .max_runs = 8),

@@ -29,6 +29,7 @@
 #include "observe/writer.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/kept_volume.h"
+#include "runtime/storage/new_claim.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
 
@@ -72,7 +73,7 @@ static void observe_claim(struct dc_view *view, const struct dc_entry *e, const 
         .lost = dc_json_text_is(u, "status.phase", "Lost"),
         .bind_completed = dc_json_annotation(u, DC_NOTE_BIND_COMPLETED) != NULL,
         .block = dc_json_text_is(u, "spec.volumeMode", "Block"),
-        .selector = dc_json_at(u, "spec.selector") != NULL,
+        .selector = dc_claim_selects_volumes(u),
         .announced = dc_json_annotation(u, DC_NOTE_PROVISIONER) != NULL,
         .immediate =
             is_requested(u, DC_NOTE_IMMEDIATE) || is_requested(u, DC_NOTE_CDI_IMMEDIATE),

@@ -179,13 +179,13 @@ static json_t *make_claim(struct dc_view *v, const json_t *export,
         size = json_object_get(requests, "storage");
     if (!dc_json_put(metadata, "annotations", json_pack("{ss}", DC_NOTE_IMMEDIATE, "true")))
         return NULL;
-    return json_pack("{ss ss sO s{sO* sO* s[s] s{s{sO}} s{ss ss ss}}}", "apiVersion", "v1",
+    return json_pack("{ss ss sO s{sO* sO* s[s] s{s{sO}} s{ss ss ss} so}}", "apiVersion", "v1",
                      "kind", "PersistentVolumeClaim", "metadata", metadata, "spec",
                      "storageClassName", dc_json_at(source, "spec.storageClassName"),
                      "volumeMode", dc_json_at(source, "spec.volumeMode"), "accessModes",
                      choose_access_mode(v, source), "resources", "requests", "storage", size,
                      "dataSourceRef", "apiGroup", DC_KUBE_GROUP, "kind", "Clone", "name",
-                     volume->id);
+                     volume->id, "selector", dc_make_copy_selector());
 }
 
 void dc_ex_copy_snapshot(const struct dc_ex_export *x, const struct dc_ex_volume *volume,

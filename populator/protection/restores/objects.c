@@ -7,6 +7,7 @@
 #include "kube/patch.h"
 #include "runtime/names.h"
 #include "runtime/storage/destroy.h"
+#include "runtime/storage/new_claim.h"
 
 static const char *ns_of(const json_t *restore)
 {
@@ -65,9 +66,8 @@ json_t *dc_wr_copy_make(const json_t *restore, const json_t *volume)
     const char *name = dc_json_text_or_empty(volume, "copyName");
     dc_autojson json_t *spec = make_claim_spec(volume);
 
-    (void)json_object_del(spec,
-                          "selector"); /* may be absent; it asks for a volume that exists */
-    if (!dc_json_put(
+    if (!dc_json_put(spec, "selector", dc_make_copy_selector()) ||
+        !dc_json_put(
             spec, "dataSourceRef",
             json_pack("{ss ss ss}", "apiGroup", DC_KUBE_GROUP, "kind", "Clone", "name", name)))
         return NULL;

@@ -108,3 +108,16 @@ void dc_create_claim(struct dc_view *view, const json_t *user, json_t *claim,
 
     dc_create(out, DC_KUBE_PVC, complete ? dc_steal(made) : NULL);
 }
+
+json_t *dc_make_copy_selector(void)
+{
+    return json_pack("{s{ss}}", "matchLabels", DC_LABEL_TEMPORARY, "none");
+}
+
+bool dc_claim_selects_volumes(const json_t *claim)
+{
+    const json_t *selector = dc_json_at(claim, "spec.selector");
+
+    return selector &&
+           !json_object_get(json_object_get(selector, "matchLabels"), DC_LABEL_TEMPORARY);
+}

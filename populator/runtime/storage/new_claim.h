@@ -19,5 +19,13 @@
 void dc_create_claim(struct dc_view *view, const json_t *user, json_t *claim,
                      struct dc_outcome *out);
 
+/*
+ * A new spec.selector for a temporary copy, which matches no PV. Without it, Kubernetes could bind
+ * the copy to somebody's Available PV, and deleting the copy would delete that PV (I20).
+ */
+json_t *dc_make_copy_selector(void);
+/* Whether the PVC has any other selector. */
+bool dc_claim_selects_volumes(const json_t *claim);
+
 /* DC_BAD_INPUT: the cluster or we know by this label or annotation what a claim is. */
 int dc_check_copied_key(const char *key, struct dc_err *err);
