@@ -23,7 +23,7 @@ static struct dc_lineage get_lineage(const json_t *volume)
 static bool is_ephemeral(const json_t *snapshot, const char *claim)
 {
     const char *pod = dc_json_text_or_empty(snapshot, "spec.source.name");
-    const json_t *volumes = dc_json_at(snapshot, "status.workload.spec.volumes");
+    const json_t *volumes = dc_json_at(dc_json_at(snapshot, "status.workload"), "spec.volumes");
     const size_t len = strlen(pod);
 
     return strncmp(claim, pod, len) == 0 && claim[len] == '-' &&
