@@ -84,3 +84,7 @@ void ignores_impostors(void);
 void carries_on_a_released_schedule(void);
 void waits_for_its_crd(void);
 bool prune_status(const struct sim_request *request, struct sim_reply *ret);
+
+/* exports_copies.c */
+void leaves_an_available_volume(void);
+void refuses_an_unfilled_copy(void);
