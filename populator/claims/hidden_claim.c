@@ -407,8 +407,7 @@ static void note_proofs(struct dc_kube_patch *patch, const json_t *hidden)
 /* The claim by which an export reads a snapshot. Whoever forges one loses no volume but that of this new claim. */
 static bool is_of_export(const json_t *claim)
 {
-    const json_t *owner =
-        dc_json_find(dc_json_at(claim, "metadata.ownerReferences"), "kind", "VolumeExport");
+    const json_t *owner = dc_find_owner(claim, "VolumeExport");
     const char *name = dc_json_text_or_empty(claim, "metadata.name"),
                *uid = dc_json_str(owner, "uid");
     const size_t prefix = strlen(DC_EXPORT_ID_PREFIX);
@@ -421,8 +420,7 @@ static bool is_of_export(const json_t *claim)
 static bool is_of_drill(const json_t *claim)
 {
     const char *name = dc_json_text_or_empty(claim, "metadata.name");
-    const json_t *owner =
-        dc_json_find(dc_json_at(claim, "metadata.ownerReferences"), "kind", "Import");
+    const json_t *owner = dc_find_owner(claim, "Import");
 
     return strncmp(name, DC_DRILL_PREFIX, strlen(DC_DRILL_PREFIX)) == 0 &&
            dc_json_label(claim, DC_LABEL_DRILL_OF) && dc_json_text_is(owner, "name", name);

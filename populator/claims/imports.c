@@ -274,9 +274,7 @@ const struct dc_reconciler dc_import_reconciler = {
 static bool has_stale_health(const struct dc_runtime_config *config, const json_t *import)
 {
     return !config->release && !dc_import_is_due(import) &&
-           !dc_json_find(dc_json_at(import, "metadata.ownerReferences"), "kind",
-                         "DataVolume") &&
-           dc_health_is_stale(DC_KUBE_IMPORT, import);
+           !dc_find_owner(import, "DataVolume") && dc_health_is_stale(DC_KUBE_IMPORT, import);
 }
 
 const struct dc_reconciler dc_import_health_reconciler = {

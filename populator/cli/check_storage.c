@@ -12,6 +12,7 @@
 #include "cli/claims.h"
 #include "cli/storage_traits.h"
 #include "cli/text.h"
+#include "kube/object.h"
 #include "runtime/storage/drivers.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/storage_class.h"
@@ -258,7 +259,7 @@ static bool has_machines(const struct cli_observation *s)
             return true;
     json_array_foreach (s->list[CLI_CLAIMS].body, i, item)
         if (dc_json_text_is(item, "spec.volumeMode", "Block") &&
-            dc_json_find(dc_json_at(item, "metadata.ownerReferences"), "kind", "DataVolume"))
+            dc_find_owner(item, "DataVolume"))
             return true;
     return false;
 }

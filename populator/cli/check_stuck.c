@@ -84,11 +84,8 @@ static void check_gateway(const struct cli_observation *s, const char *pod, cons
 /* Other waits are normal, such as for an upload or for the first consumer. */
 static bool waits_after_error(const json_t *object, const struct dc_activity *a)
 {
-    const json_t *owners = dc_json_at(object, "metadata.ownerReferences");
-
     /* The PVC reports the same error as its source. */
-    if (dc_json_find(owners, "kind", "PersistentVolumeClaim") ||
-        dc_json_find(owners, "kind", "DataVolume"))
+    if (dc_find_owner(object, "PersistentVolumeClaim") || dc_find_owner(object, "DataVolume"))
         return false;
     return a->state == DC_STATE_WAITING &&
            (cli_get_condition(object, "Stalled") || dc_ends_with(a->reason, "NotFound"));

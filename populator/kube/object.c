@@ -52,3 +52,8 @@ json_t *dc_object_new(enum dc_kube_kind kind, const char *ns, const char *name, 
 
     return json_object_update_recursive(object, members) == 0 ? dc_steal(object) : NULL;
 }
+
+const json_t *dc_find_owner(const json_t *object, const char *kind)
+{
+    return dc_json_find(dc_json_at(object, "metadata.ownerReferences"), "kind", kind);
+}

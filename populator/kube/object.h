@@ -21,3 +21,6 @@ json_t *dc_owner_ref(enum dc_kube_kind kind, const json_t *owner, bool blocks);
 
 /* apiVersion, kind and metadata, with the members of `rest`, which is taken. ns NULL: none. NULL: out of memory. */
 json_t *dc_object_new(enum dc_kube_kind kind, const char *ns, const char *name, json_t *rest);
+
+/* The first owner reference of this kind, or NULL. */
+const json_t *dc_find_owner(const json_t *object, const char *kind);

@@ -193,8 +193,7 @@ static const json_t *get_labelled(struct dc_view *v, enum dc_kube_kind kind, con
 
 static bool has_datavolume(const json_t *object)
 {
-    return dc_json_find(dc_json_at(object, "metadata.ownerReferences"), "kind", "DataVolume") !=
-           NULL;
+    return dc_find_owner(object, "DataVolume") != NULL;
 }
 
 /* Kubernetes deletes the others with their DataVolume. */

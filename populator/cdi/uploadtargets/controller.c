@@ -48,7 +48,7 @@ static const char *name_source(const json_t *claim, enum dc_kube_kind *kind)
 /* It has created the source before the claim. */
 static bool is_of_datavolume(const json_t *claim)
 {
-    return dc_json_find(dc_json_at(claim, "metadata.ownerReferences"), "kind", "DataVolume");
+    return dc_find_owner(claim, "DataVolume");
 }
 
 static bool has_note(const json_t *claim, const char *key, const char *value)

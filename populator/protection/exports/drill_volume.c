@@ -238,7 +238,6 @@ void dc_ex_drill_find_leftovers(struct dc_view *v, const json_t *export, const c
     }
     /* One whose owner was removed is somebody's to keep. */
     json_array_foreach (claims, i, object)
-        ret->remain |=
-            has_drill_name(export, object) && strcmp(dc_name(object), name) != 0 &&
-            dc_json_find(dc_json_at(object, "metadata.ownerReferences"), "kind", "Import");
+        ret->remain |= has_drill_name(export, object) && strcmp(dc_name(object), name) != 0 &&
+                       dc_find_owner(object, "Import");
 }

@@ -24,8 +24,7 @@ bool dc_wr_pod_holds(const json_t *pod, const char *claim)
 /* A ReplicaSet is named after its Deployment and its template. It does not delete pods that have ended. */
 static bool is_of_deployment(const json_t *pod, const json_t *deployment)
 {
-    const json_t *set =
-        dc_json_find(dc_json_at(pod, "metadata.ownerReferences"), "kind", "ReplicaSet");
+    const json_t *set = dc_find_owner(pod, "ReplicaSet");
     const char *hash = dc_json_label(pod, "pod-template-hash");
     const char *name = dc_json_text_or_empty(deployment, "metadata.name");
     char expected[NAME_SIZE];

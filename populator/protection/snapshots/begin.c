@@ -193,8 +193,7 @@ static json_t *record_lineage(const json_t *claim, const json_t *volume)
 /* The DataVolume that owns a claim takes over the restored one, and does not fill it again. */
 static json_t *record_claim_notes(const json_t *claim, const json_t *volume)
 {
-    const json_t *owner =
-        dc_json_find(dc_json_at(claim, "metadata.ownerReferences"), "kind", "DataVolume");
+    const json_t *owner = dc_find_owner(claim, "DataVolume");
     json_t *notes = record_notes(claim), *lineage = record_lineage(claim, volume);
 
     if ((owner || lineage) && !notes)

@@ -76,10 +76,7 @@ static bool is_being_deleted(struct dc_view *v, const json_t *content)
     const json_t *snapshot = dc_view_get(
         v, DC_KUBE_SNAPSHOT, dc_json_str(content, "spec.volumeSnapshotRef.namespace"),
         dc_json_str(content, "spec.volumeSnapshotRef.name"));
-    const char *owner =
-        dc_json_str(dc_json_find(dc_json_at(snapshot, "metadata.ownerReferences"), "kind",
-                                 "WorkloadSnapshot"),
-                    "uid");
+    const char *owner = dc_json_str(dc_find_owner(snapshot, "WorkloadSnapshot"), "uid");
 
     /* The snapshots that Decant takes for clones and exports are temporary. */
     if (dc_json_text_is(content, "spec.volumeSnapshotRef.namespace", v->config->volumes_ns))

@@ -317,7 +317,7 @@ void dc_ws_volumes_done(struct dc_ws_volumes *v)
 
 json_t *dc_ws_declared_source(const json_t *claim)
 {
-    if (dc_json_find(dc_json_at(claim, "metadata.ownerReferences"), "kind", "DataVolume"))
+    if (dc_find_owner(claim, "DataVolume"))
         return NULL;
     return dc_json_at(claim, "spec.dataSourceRef");
 }

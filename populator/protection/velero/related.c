@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "kube/object.h"
 #include "kube/resource.h"
 #include "runtime/names.h"
 
@@ -35,9 +36,7 @@ bool dc_velero_is_passing_source(const char *name)
 
 const char *dc_velero_datavolume_of(const json_t *claim)
 {
-    const char *name = dc_json_str(
-        dc_json_find(dc_json_at(claim, "metadata.ownerReferences"), "kind", "DataVolume"),
-        "name");
+    const char *name = dc_json_str(dc_find_owner(claim, "DataVolume"), "name");
 
     /* One of another name would never create this claim. */
     return name && dc_json_text_is(claim, "metadata.name", name) ? name : NULL;

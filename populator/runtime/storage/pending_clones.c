@@ -52,7 +52,7 @@ static bool is_unfinished(struct dc_view *v, const json_t *clone)
 {
     char key[DC_SOURCE_KEY_SIZE];
 
-    return dc_json_find(dc_json_at(clone, "metadata.ownerReferences"), "kind", "DataVolume") ||
+    return dc_find_owner(clone, "DataVolume") ||
            dc_view_count(v, &unbound_claims, dc_namespace(clone),
                          dc_source_key("Clone", dc_name(clone), key)) > 0;
 }
