@@ -33,17 +33,19 @@ awk -v list=$list -v entries=$entries '
             complain(list ":" FNR ": entry " n " of at most " entries "; split the code instead")
         next
     }
-    FNR == 1 { end_of_file(); path = FILENAME; start = 0; name = "" }
-    { last = FNR }
+    FNR == 1 { end_of_file(); path = FILENAME; start = 0; name = ""; last = 0 }
+    # Comments in C do not count, so that no budget is a reason for terse text.
+    path ~ /\.[ch]$/ && /^ *(\/\*|\*( |\/|$))/ { next }
+    { last++ }
     path !~ /\.[ch]$/ { next }
 
     # A function: its name stands before the first "(" of the lines in front of its brace.
     /^[A-Za-z_].*\(/ && !/^(typedef|struct|enum|union)[^(]*\{/ && !/;$/ {
         name = $0; sub(/\(.*/, "", name); sub(/.*[ *]/, "", name)
     }
-    /^\{$/ { start = FNR }
+    /^\{$/ { start = FNR; before = last - 1 }
     /^\}/ && start {
-        over("function", path ":" name, path ":" start - 1, FNR - start + 1,
+        over("function", path ":" name, path ":" start - 1, last - before,
              name == "main" ? 100 : 80, name "() does more than one thing")
         start = 0
     }
