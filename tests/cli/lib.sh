@@ -5,6 +5,8 @@
 # it is gone when the script ends.
 
 here=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
+# shellcheck source-path=SCRIPTDIR source=../lib/cache.sh
+source "$here/../lib/cache.sh"
 decant=$(realpath "$1")
 dir=$(mktemp -d /var/tmp/decant-cli.XXXXXX)
 bad=0 devices=() servers=() mounts=()

@@ -4,6 +4,10 @@
 REPO=$(dirname "$(dirname "$(dirname "$(realpath "${BASH_SOURCE[0]}")")")")
 STEP_LOG=${TMPDIR:-/tmp}/decant-step.$$.log
 BEGUN_S=$(date +%s)
+# shellcheck source-path=SCRIPTDIR source=cache.sh
+source "$REPO/tests/lib/cache.sh"
+# shellcheck source-path=SCRIPTDIR source=packages.sh
+source "$REPO/tests/lib/packages.sh"
 
 now_ms() { date +%s%3N; }
 
@@ -38,67 +42,20 @@ step()
     fail "$text: failed; the whole output is in $STEP_LOG"
 }
 
-# packages_of GROUP...: Debian packages of tests/packages.txt; `cluster` has a list of its own.
-packages_of()
-{
-    local group
-    for group in "$@"; do
-        awk -v group="$group" '$1 == group {print $2}' "$REPO/tests/packages.txt"
-        [[ $group != cluster ]] || grep -v '^#' "$REPO/tests/cluster/packages.txt"
-    done | sort -u
-}
-
-packages_missing()
-{
-    local package
-    for package in $(packages_of "$@"); do
-        # Debian's Go only serves to fetch the pinned one: any other Go does as well.
-        if [[ $package == golang-go ]] && command -v go >/dev/null; then
-            continue
-        fi
-        dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null | grep -qx installed ||
-            echo "$package"
-    done
-}
-
-# nginx and etcd are only wanted as programs: keep Debian from starting them as services.
-apt_install()
-{
-    local policy=/usr/sbin/policy-rc.d ours="" status=0
-    if [[ ! -e $policy ]]; then
-        ours=1
-        printf '#!/bin/sh\nexit 101\n' >$policy
-        chmod 755 $policy
-    fi
-    export DEBIAN_FRONTEND=noninteractive
-    { apt-get update -q && apt-get install -qy --no-install-recommends "$@"; } || status=$?
-    [[ -z $ours ]] || rm -f $policy
-    return $status
-}
-
-# install_packages GROUP...: what is missing of these groups, if anything.
-install_packages()
-{
-    local missing
-    mapfile -t missing < <(packages_missing "$@")
-    ((${#missing[@]} > 0)) || return 0
-    ((EUID == 0)) || fail "these packages are missing: ${missing[*]}; run this as root once"
-    step "installed ${#missing[@]} packages" apt_install "${missing[@]}"
-}
-
 # skip_python_wrapper: where python3 is a script that chooses an interpreter (pyenv), each start takes five times as long.
 skip_python_wrapper()
 {
     local real
     real=$(python3 -c 'import sys; print(sys.executable)')
-    [[ $real -ef $(command -v python3) ]] || PATH=${real%/*}:$PATH
+    [[ $real -ef $(command -v python3) || $real == "$UNPACKED"/* ]] || PATH=${real%/*}:$PATH
 }
 
 # use_compiler_cache: for builds that are configured from here on. Paths in it are relative, so that it serves every checkout.
 use_compiler_cache()
 {
+    type -P ccache >/dev/null || return 0
     export CMAKE_C_COMPILER_LAUNCHER=ccache CCACHE_BASEDIR=$REPO CCACHE_NOHASHDIR=1 CCACHE_MAXSIZE=2G
-    export CCACHE_DIR=${DECANT_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/decant}/ccache
+    export CCACHE_DIR=$CACHE/ccache
 }
 
 # build PRESET [TARGET...]: configure once, then compile what changed of these targets, or of all.

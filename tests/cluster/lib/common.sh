@@ -4,9 +4,10 @@
 
 CLUSTER_SRC=$(cd "${BASH_SOURCE[0]%/*}/.." && pwd)
 REPO=$(cd "$CLUSTER_SRC/../.." && pwd)
-CACHE=${DECANT_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/decant}
+# shellcheck source-path=SCRIPTDIR source=../../lib/cache.sh
+source "$REPO/tests/lib/cache.sh"
 # shellcheck disable=SC2034 # read by the scripts that source this file
-readonly CLUSTER_SRC REPO CACHE
+readonly CLUSTER_SRC REPO
 
 say() { printf '%s\n' "${0##*/}: $*" >&2; }
 

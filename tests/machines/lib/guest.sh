@@ -4,55 +4,22 @@
 # machine's, read-only, below the kernel's modules and the tools that this machine lacks. Those
 # packages are only unpacked, so the machine gets no boot loader and no service. The guest has no
 # network but its loopback, unless the caller adds a card.
+# shellcheck source-path=SCRIPTDIR source=../../lib/packages.sh
+source "$REPO/tests/lib/packages.sh"
 
-readonly GUEST_CACHE=${DECANT_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/decant}/machines
-readonly GUEST_TOOLS=(bindfs cifs-utils dmsetup nfs-kernel-server samba)
+readonly GUEST_CACHE=$CACHE/machines
 declare -rA KERNEL_PACKAGES=([6.1]=linux-image-amd64 [6.12]=linux-image-6.12-amd64)
-
-# unpack_packages FOLDER PACKAGE...
-unpack_packages()
-{
-    local to=$1 name
-    rm -rf "$to"
-    mkdir -p "$to"/{debs,usr/{bin,lib,sbin}}
-    # As directories, these would hide the links of the same names in the root below.
-    ln -s usr/{bin,lib,sbin} "$to"
-    (($# > 1)) || return 0
-    env -C "$to/debs" apt-get -qq -o APT::Sandbox::User=root download "${@:2}"
-    for name in "$to"/debs/*.deb; do
-        dpkg-deb --fsys-tarfile "$name" | tar -x --keep-directory-symlink -C "$to"
-    done
-    rm -r "$to/debs"
-}
-
-# Named by this machine's packages, which decide what has to be added.
-tools_folder()
-{
-    echo "$GUEST_CACHE/tools-$({ echo "${GUEST_TOOLS[@]}" && dpkg-query -W; } | sha256sum | cut -c 1-12)"
-}
-
-prepare_tools()
-{
-    local to missing
-    to=$(tools_folder)
-    [[ ! -e $to/ready ]] || return 0
-    rm -rf "$GUEST_CACHE"/tools-*
-    apt-get -qq update
-    missing=$(apt-get -s install --no-install-recommends "${GUEST_TOOLS[@]}" | awk '$1 == "Inst" {print $2}')
-    # shellcheck disable=SC2086 # names of packages
-    unpack_packages "$to" $missing
-    touch "$to/ready"
-}
 
 # prepare_kernel VERSION: with all that its initial file system needs but ./init.
 prepare_kernel()
 {
     local to=$GUEST_CACHE/linux-$1 package release module n=10
     [[ ! -e $to/ready ]] || return 0
-    apt-get -qq update
-    package=$(apt-cache depends "${KERNEL_PACKAGES[$1]}" | sed -n 's/^ *Depends: \(linux-image.*\)/\1/p')
+    rm -rf "$to"
+    update_package_lists >/dev/null
+    package=$(private_apt apt-cache depends "${KERNEL_PACKAGES[$1]}" | sed -n 's/^ *Depends: \(linux-image.*\)/\1/p')
     release=${package#linux-image-}
-    unpack_packages "$to" "$package" busybox-static
+    unpack_packages "$to" "$package" busybox-static >/dev/null
     rm -rf "$to/lib/modules/$release"/kernel/{sound,drivers/{gpu,media,net/{ethernet,wireless}}}
     depmod -b "$to" "$release"
     mkdir "$to/initial"
@@ -74,7 +41,7 @@ boot_guest()
     cp -r "$kernel/initial" "$lab"
     cp "$REPO/tests/machines/lib/init" "$lab/initial"
     (cd "$lab/initial" && find . | cpio --quiet -o -H newc) >"$lab/initrd"
-    for share in host,readonly=on,path=/ "kernel,readonly=on,path=$kernel" "tools,readonly=on,path=$(tools_folder)" "lab,path=$lab"; do
+    for share in host,readonly=on,path=/ "kernel,readonly=on,path=$kernel" "tools,readonly=on,path=$UNPACKED/root" "lab,path=$lab"; do
         options+=(-virtfs "local,security_model=none,multidevs=remap,mount_tag=$share")
     done
     for disk in 512 4096; do

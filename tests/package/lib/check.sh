@@ -4,6 +4,8 @@
 set -euo pipefail
 
 REPO=$(dirname "$(dirname "$(dirname "$(dirname "$(realpath "${BASH_SOURCE[0]}")")")")")
+# shellcheck source-path=SCRIPTDIR source=../../lib/cache.sh
+source "$REPO/tests/lib/cache.sh"
 BUILD=${DECANT_BUILD:-$REPO/build}
 WORK=$(mktemp -d)
 FAILED=0

@@ -10,6 +10,8 @@
 #   $HTTP/demo/NAME            96 MiB/s, slow enough to watch
 #   $HTTP/broken               503
 # $IMAGES is the served folder, $IMAGES_CA the certificate that https presents.
+# shellcheck source-path=SCRIPTDIR source=../../../lib/cache.sh
+source "${BASH_SOURCE[0]%/*}/../../../lib/cache.sh"
 
 # free_port: a TCP port that nobody uses. It is below those that the kernel gives to connections, which would
 # take it while a server is started anew, and below those of clusters (../../lib/ports.sh).
@@ -74,7 +76,7 @@ daemon on;
 pid $1/nginx.pid;
 error_log $1/error.log;
 worker_processes 1;
-user root;
+$( ((EUID != 0)) || echo 'user root;')
 events {}
 http {
     access_log $1/access.log;
