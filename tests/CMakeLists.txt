@@ -36,14 +36,15 @@ endfunction()
 # with its layer. Every test gets a quarter of an hour, which only one that hangs takes.
 function(decant_test layer name)
     cmake_parse_arguments(TEST "" "" "SOURCES;LINK" ${ARGN})
-    tests_share(objects ${TEST_SOURCES})
+    tests_share(objects ${TEST_SOURCES} ${PROJECT_SOURCE_DIR}/tests/lib/skip.c)
     add_executable(test_${name} ${CMAKE_CURRENT_LIST_DIR}/test_${name}.c ${objects})
     target_include_directories(test_${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
     target_link_libraries(test_${name} PRIVATE ${TEST_LINK} PkgConfig::CMOCKA)
     set_target_properties(test_${name} PROPERTIES
         RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
     add_test(NAME ${layer}/${name} COMMAND test_${name})
-    set_tests_properties(${layer}/${name} PROPERTIES LABELS ${layer} TIMEOUT 900)
+    set_tests_properties(${layer}/${name} PROPERTIES LABELS ${layer} TIMEOUT 900 SKIP_RETURN_CODE 77
+        ENVIRONMENT_MODIFICATION PATH=path_list_append:/usr/sbin)
 endfunction()
 
 add_library(stages_of_tests STATIC lib/fault_stage.c lib/memory_source.c)

@@ -23,12 +23,14 @@
 
 #include "attach/paths.h"
 #include "base/time/clock.h"
+#include "lib/skip.h"
 
 void driver_require(void)
 {
-    if (geteuid() == 0 && access("/dev/loop-control", F_OK) == 0 && getenv("DECANT_CSI"))
+    if (t_may_mount() && access("/dev/loop-control", W_OK) == 0 && getenv("DECANT_CSI"))
         return;
-    puts("skipped: needs root, loop devices and $DECANT_CSI, the program to test");
+    puts(getenv("DECANT_CSI") ? "skipped: needs mounts and loop devices"
+                              : "skipped: needs $DECANT_CSI, the program to test");
     exit(77);
 }
 
@@ -104,7 +106,7 @@ void driver_open_as(struct driver *d, const char *node_id)
     struct dc_err err = {0};
 
     d->node_id = node_id;
-    (void)snprintf(d->dir, sizeof d->dir, "/tmp/csi-driver.XXXXXX");
+    (void)snprintf(d->dir, sizeof d->dir, "%s/csi.XXXXXX", getenv("DECANT_CSI_TMP") ?: "/tmp");
     assert_non_null(mkdtemp(d->dir));
     (void)snprintf(d->kubelet, sizeof d->kubelet, "%s/kubelet", d->dir);
     (void)snprintf(d->data, sizeof d->data, "%s/data", d->dir);

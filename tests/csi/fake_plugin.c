@@ -67,7 +67,8 @@ void fake_open(struct fake *f, const char *script)
     char path[160];
     struct dc_err err = {0};
 
-    *f = (struct fake){.dir = "/tmp/csi-fake.XXXXXX"};
+    *f = (struct fake){0};
+    (void)snprintf(f->dir, sizeof f->dir, "%s/fake.XXXXXX", getenv("DECANT_CSI_TMP") ?: "/tmp");
     assert_non_null(mkdtemp(f->dir));
     (void)snprintf(f->kubelet, sizeof f->kubelet, "%s/elsewhere", f->dir);
     (void)snprintf(f->state, sizeof f->state, "%s/state", f->dir);

@@ -18,6 +18,7 @@
 #include "base/num.h"
 #include "fake_plugin.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 
 static const struct dc_csi_volume mounted = {
     .driver = FAKE_NAME, .volume_id = "vol-1", .pv_name = "pv-1"};
@@ -278,8 +279,9 @@ int main(void)
         cmocka_unit_test(test_who_it_is),    cmocka_unit_test(test_block),
     };
 
-    if (geteuid() != 0 || !getenv("FAKE_PLUGIN")) {
-        puts("skipped: needs root, and $FAKE_PLUGIN, the program to talk to");
+    if (!t_may_mount() || !getenv("FAKE_PLUGIN")) {
+        report_skipped_without(getenv("FAKE_PLUGIN") ? "the permission to mount"
+                                                     : "$FAKE_PLUGIN, the program to talk to");
         return 77;
     }
     dc_rpc_init();

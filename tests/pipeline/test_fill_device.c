@@ -20,6 +20,7 @@
 #include "base/time/clock.h"
 #include "lib/http_server.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 #include "pipeline/child_fill.h"
 
 #define DEVICE_BYTES (8 * DC_MIB)
@@ -83,7 +84,7 @@ static void sizes(void **state, unsigned block)
 
     (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, block))
-        skip();
+        skip_without("a loop device");
     for (size_t i = 0; i < DC_LEN(size); i++) {
         char *image = t_image_new(size[i], i % 2);
 
@@ -113,7 +114,7 @@ static void every_fragment(void **state)
 
     (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
-        skip();
+        skip_without("a loop device");
     for (size_t i = 0; i < DC_LEN(rows); i++) {
         char *image = t_image_new(rows[i].size, true);
 
@@ -131,7 +132,7 @@ static void only_zeros(void **state)
 
     (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
-        skip();
+        skip_without("a loop device");
     fill_one(&d, &(struct t_reply){.body = zeros, .len = sizeof zeros});
     fill_one(&d, &(struct t_reply){.body = zeros, .len = 1});
     t_device_close(&d);
@@ -145,7 +146,7 @@ static void the_tail_is_zeroed_in_pieces_unless_it_is_known_to_be(void **state)
 
     (void)state;
     if (!t_device_open(&d, 129 * DC_MIB + 512, 512))
-        skip();
+        skip_without("a loop device");
     fill_one(&d, &reply);
 
     struct t_server *s = t_server_start(&reply, 1);
@@ -176,7 +177,7 @@ static void zeroing_ends_at_the_limit_or_with_the_image(void **state)
 
     (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
-        skip();
+        skip_without("a loop device");
     for (size_t len = 777; len < DEVICE_BYTES; len += 5 * DC_MIB) {
         char *image = t_image_new(len, true);
         const struct t_reply reply = {.body = image, .len = len};
@@ -206,7 +207,7 @@ static void little_memory_is_enough(void **state)
 
     (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
-        skip();
+        skip_without("a loop device");
     struct t_server *s = t_server_start(&reply, 1);
     struct dc_fill_spec spec = spec_of(t_server_url(s, "/x"), d.path);
     struct t_fill t;
@@ -228,7 +229,7 @@ static void too_large_is_refused_first(void **state)
 
     (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
-        skip();
+        skip_without("a loop device");
     struct t_server *s = t_server_start(&reply, 1);
     struct dc_fill_spec spec = spec_of(t_server_url(s, "/x"), d.path);
     struct t_fill t;
@@ -252,7 +253,7 @@ static void too_large_is_found_late(void **state)
 
     (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
-        skip();
+        skip_without("a loop device");
     struct t_server *s = t_server_start(&reply, 1);
     struct dc_fill_spec spec = spec_of(t_server_url(s, "/x"), d.path);
     struct t_fill t;
@@ -271,7 +272,7 @@ static void a_held_device_is_busy(void **state)
 
     (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
-        skip();
+        skip_without("a loop device");
     int held = open(d.path, O_RDONLY | O_EXCL | O_CLOEXEC);
     assert_true(held >= 0);
     struct t_server *s = t_server_start(&reply, 1);
@@ -304,7 +305,7 @@ static void a_device_is_waited_for_briefly(void **state)
 
     (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
-        skip();
+        skip_without("a loop device");
     int held = open(d.path, O_RDONLY | O_EXCL | O_CLOEXEC);
     assert_true(held >= 0);
     struct t_server *s = t_server_start(&reply, 1);
@@ -326,7 +327,7 @@ static void a_killed_fill_lets_go_of_its_device(void **state)
 
     (void)state;
     if (!t_device_open(&d, LEN, 512))
-        skip();
+        skip_without("a loop device");
     char *image = t_image_new(LEN, false);
     const struct t_reply slow = {.body = image, .len = LEN, .fragment = 65536, .pace_ms = 1};
     const struct t_reply one = {.body = image, .len = 1};
@@ -359,7 +360,7 @@ static void a_read_only_device_fails(void **state)
 
     (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
-        skip();
+        skip_without("a loop device");
     assert_int_equal(ioctl(d.fd, BLKROSET, &on), 0);
     struct t_server *s = t_server_start(&reply, 1);
     struct dc_fill_spec spec = spec_of(t_server_url(s, "/x"), d.path);
@@ -381,7 +382,7 @@ static void a_cancel_takes_no_second(void **state)
 
     (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
-        skip();
+        skip_without("a loop device");
     struct t_server *s = t_server_start(&reply, 1);
     struct dc_fill_spec spec = spec_of(t_server_url(s, "/x"), d.path);
     struct t_fill t;
@@ -412,7 +413,7 @@ static void a_cancel_may_come_at_any_turn(void **state)
 
     (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512))
-        skip();
+        skip_without("a loop device");
     struct t_server *s = t_server_start(&reply, 1);
     struct dc_fill_spec spec = spec_of(t_server_url(s, "/x"), d.path);
     struct t_fill t;
@@ -449,7 +450,7 @@ static void a_full_file_system_is_told(void **state)
     if (unshare(CLONE_NEWNS) != 0 ||
         mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL) != 0 ||
         mount("tmpfs", dir, "tmpfs", 0, "size=1m") != 0)
-        skip();
+        skip_without("the permission to mount");
     struct t_server *s = t_server_start(&reply, 1);
     struct dc_fill_spec spec = spec_of(t_server_url(s, "/x"), path);
 

@@ -10,6 +10,7 @@
 #include "base/crypto/digest.h"
 #include "base/time/clock.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 #include "lib/tool.h"
 #include "pipeline/share_fixture.h"
 
@@ -128,7 +129,7 @@ static void a_download_goes_on_elsewhere(void **state)
         char *file = make_qcow2(p, options[i], &len);
 
         if (!file)
-            skip();
+            skip_without("qemu-img");
         all_mirrors_make_one_file(p, file, len);
         free(file);
     }

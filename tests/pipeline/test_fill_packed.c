@@ -13,6 +13,7 @@
 #include "lib/http_server.h"
 #include "lib/image.h"
 #include "lib/pack.h"
+#include "lib/skip.h"
 
 #define IMAGE_BYTES  (3 * DC_MIB + 777)
 #define DEVICE_BYTES (8 * DC_MIB)
@@ -71,7 +72,7 @@ static void every_packer_onto_a_device(void **state)
     (void)state;
     if (!t_device_open(&d, DEVICE_BYTES, 512)) {
         free(image);
-        skip();
+        skip_without("a loop device");
     }
     for (size_t i = 0; i < DC_LEN(packs); i++) {
         struct t_packed once = {0}, twice = {0};

@@ -11,6 +11,7 @@
 
 #include "lib/http_server.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 
 static bool has_own_names;
 
@@ -41,7 +42,7 @@ static void fill_from(const struct t_place *p, const char *host, const char *ns,
     struct t_fill t;
 
     if (!has_own_names)
-        skip();
+        skip_without("the permission to mount");
     struct t_server *s = t_server_start(&reply, 1);
     (void)snprintf(url, sizeof url, "http://%s%s", host, strrchr(t_server_url(s, "/x"), ':'));
     (void)snprintf(header, sizeof header, "Host: %s:", host);

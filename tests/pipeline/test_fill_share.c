@@ -9,6 +9,7 @@
 #include "fill/state.h"
 #include "lib/pack.h"
 #include "lib/qcow2_make.h"
+#include "lib/skip.h"
 
 #define BYTES (8 * DC_MIB + 777)
 
@@ -96,7 +97,7 @@ static void mixed(unsigned leader_block, size_t leader_bytes, enum dc_engine eng
         !t_share_device(&s, 2, 20 * DC_MIB, 512) || !t_share_device(&s, 4, 24 * DC_MIB, 4096) ||
         !t_share_device(&s, 5, BYTES / 512 * 512 + 512, 512)) {
         t_share_close(&s);
-        skip();
+        skip_without("a loop device");
     }
     s.member[3].spec.file_bytes = 20 * DC_MIB;
     s.member[3].spec.preallocate = true;
@@ -195,7 +196,7 @@ static void test_verified(void **state)
     if (!t_share_device(&s, 0, 20 * DC_MIB + 512, 512) ||
         !t_share_device(&s, 3, 20 * DC_MIB, 512)) {
         t_share_close(&s);
-        skip();
+        skip_without("a loop device");
     }
     t_share_start_all(&s, 4, 100);
     t_share_wait(&s);

@@ -182,8 +182,8 @@ int main(void)
     struct t_device first;
 
     if (!t_device_open_thin(&first, DC_MIB)) {
-        print_message("skipped: no loop devices, or no mounts\n");
-        return 0;
+        print_message("skipped: needs mounts and loop devices\n");
+        return 77;
     }
     t_device_close(&first);
     image = t_image_new(BYTES, false);

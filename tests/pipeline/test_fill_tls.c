@@ -16,6 +16,7 @@
 
 #include "base/err.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 #include "net/http.h"
 
 extern char **environ;
@@ -287,6 +288,8 @@ static void a_server_may_speak_http2_alone(void **state)
     const struct dc_fill_spec spec = spec_of(t, t->pem);
     struct t_fill f;
 
+    if (!t_has_program("nghttpd"))
+        skip_without("nghttpd");
     tls_stop(t);
     unlink(t->moved_path);
     http2_serve(t);

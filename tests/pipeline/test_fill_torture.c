@@ -10,6 +10,7 @@
 
 #include "lib/fault.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 #include "lib/tool.h"
 
 #define BYTES (256 * 1024 + 512)
@@ -104,7 +105,7 @@ static void packed_qcow2_with_all_that_can_be_asked(void **state)
     snprintf(command, sizeof command, "qemu-img convert -c -f raw -O qcow2 %s %s", s->raw,
              s->file);
     if (t_run(command) != 0)
-        skip();
+        skip_without("qemu-img");
     torture(s, true, &spec);
     assert_true(t_same(s->place->path, s->place->image, BYTES, BYTES));
 }
@@ -119,7 +120,7 @@ static void qcow2_by_range_and_as_a_stream(void **state)
     snprintf(command, sizeof command, "qemu-img convert -f raw -O qcow2 %s %s", s->raw,
              s->file);
     if (t_run(command) != 0)
-        skip();
+        skip_without("qemu-img");
     for (int ranges = 0; ranges < 2; ranges++) {
         torture(s, ranges, &spec);
         assert_true(t_same(s->place->path, s->place->image, BYTES, BYTES));

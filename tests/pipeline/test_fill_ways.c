@@ -11,6 +11,7 @@
 
 #include "base/crypto/digest.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 #include "lib/tool.h"
 
 #define DEVICE_BYTES (8 * DC_MIB)
@@ -191,6 +192,10 @@ static void both_engines_fill_and_read_back(void **state)
     const struct t_reply reply = {.body = p->image, .len = T_PLACE_BYTES};
 
     for (size_t i = 0; i < DC_LEN(engines); i++) {
+        if (engines[i] == DC_ENGINE_URING && !t_has_io_uring()) {
+            report_skipped_without("io_uring");
+            continue;
+        }
         struct t_server *s = t_server_start(&reply, 1);
         struct dc_fill_spec spec = file_spec(p, t_server_url(s, "/disk.img"));
         struct t_device d;
@@ -202,7 +207,7 @@ static void both_engines_fill_and_read_back(void **state)
         assert_true(t_same(p->path, p->image, T_PLACE_BYTES, T_PLACE_BYTES));
         assert_true(t.progress.verified >= T_PLACE_BYTES);
         if (!t_device_open(&d, DEVICE_BYTES, 4096))
-            skip();
+            skip_without("a loop device");
         spec.target = DC_TARGET_DEVICE;
         spec.target_path = d.path;
         t_fill_run(&t, &spec, DC_OK);
@@ -228,7 +233,7 @@ static void a_tail_is_kept(void **state)
         struct t_device d;
 
         if (!t_device_open(&d, DEVICE_BYTES, blocks[i % 2]))
-            skip();
+            skip_without("a loop device");
         if (len == 0) { /* ends in zeros */
             len = 2 * DC_MIB + 100;
             memset(image + DC_MIB, 0, len - DC_MIB);
@@ -287,7 +292,7 @@ static void zeros_and_streams_are_sources(void **state)
     int pipe_fds[2];
 
     if (!t_device_open(&d, DEVICE_BYTES, 512))
-        skip();
+        skip_without("a loop device");
     spec.source.kind = DC_SOURCE_BLANK;
     spec.source.blank_bytes = 5000;
     spec.target = DC_TARGET_DEVICE;
@@ -324,7 +329,7 @@ static void qcow2_is_filled_with_and_without_a_checksum(void **state)
         snprintf(command, sizeof command, "qemu-img convert -f raw -O qcow2 %s %s %s",
                  options[i], raw, qcow2);
         if (t_run(command) != 0)
-            skip();
+            skip_without("qemu-img");
         size_t len = 0;
         char *file = t_read_file(qcow2, &len);
         const struct t_reply reply = {

@@ -9,6 +9,7 @@
 
 #include "lib/image.h"
 #include "lib/qcow2_make.h"
+#include "lib/skip.h"
 
 enum { BITS = 16, CLUSTERS = 1024, DATA_CLUSTERS = 64 };
 
@@ -39,7 +40,7 @@ static void copy_to_device(const struct t_reply *reply, const char *checksum, co
 
     server = NULL;
     if (!t_device_open(&device, bytes, 512))
-        skip();
+        skip_without("a loop device");
     has_expired = false;
     server = t_server_start(reply, 1);
     const struct dc_fill_spec spec = {

@@ -12,6 +12,7 @@
 
 #include "age/age.h"
 #include "base/num.h"
+#include "lib/skip.h"
 #include "lib/tool.h"
 
 static const size_t sizes[] = {0,
@@ -295,5 +296,6 @@ int main(void)
         cmocka_unit_test(checksums_depend_on_key_and_data),
     };
 
+    t_require_program("age");
     return cmocka_run_group_tests(tests, make_keys, remove_keys);
 }

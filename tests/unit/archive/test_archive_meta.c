@@ -18,6 +18,7 @@
 #include "archive_fixture.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "lib/skip.h"
 
 /* What the disk answers to attributes instead of taking them; 0: it takes them. */
 static int no_xattr;
@@ -335,7 +336,7 @@ static void access_lists(void **state)
     (void)state;
 
     if (!root())
-        skip(); /* access lists go with owners */
+        skip_without("root");
     archive_run_init(&r);
     t_tar_pax(&t, "SCHILY.acl.access", access, sizeof access - 1);
     t_tar_add(&t, &(struct t_tar_entry){.name = "f", .text = "x", .mode = 0670});

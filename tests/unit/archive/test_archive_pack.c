@@ -24,6 +24,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "export/tree_stream.h"
+#include "lib/skip.h"
 
 int __wrap_syncfs(int fd);
 int __wrap_syncfs(int fd)
@@ -185,7 +186,8 @@ static void same(const char *a, const char *b, const char *name)
 {
     struct stat x = look(a, name), y = look(b, name);
 
-    assert_int_equal(x.st_mode, y.st_mode);
+    /* Only root restores owners, and with them the setuid and setgid bits. */
+    assert_int_equal(geteuid() == 0 ? x.st_mode : x.st_mode & ~(S_ISUID | S_ISGID), y.st_mode);
     assert_int_equal(x.st_uid, y.st_uid);
     assert_int_equal(x.st_gid, y.st_gid);
     if (!S_ISDIR(x.st_mode))
@@ -320,7 +322,7 @@ static void access_lists(void **state)
 
     (void)state;
     if (geteuid() != 0)
-        skip();
+        skip_without("root");
     fixture_dir(dir);
     assert_int_equal(mkdir(at(dir, "d"), 0700), 0);
     for (size_t i = 0; i < DC_LEN(keys); i++)

@@ -17,6 +17,7 @@
 #include "archive_fixture.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "lib/skip.h"
 
 enum { ENTRIES = 4 };
 
@@ -199,7 +200,7 @@ static void mounts(void **state)
     assert_int_equal(mkdir(path, 0700), 0);
     if (mount("none", path, "tmpfs", 0, "size=64k") != 0) {
         archive_run_done(&r);
-        skip(); /* needs the right to mount */
+        skip_without("the permission to mount");
     }
     for (size_t i = 0; i < DC_LEN(names); i++) {
         struct t_tar t = {0};
@@ -286,7 +287,7 @@ static void nodes(void **state)
         assert_true(S_ISCHR(st.st_mode));
         assert_int_equal(st.st_rdev, 0x103);
     } else {
-        assert_int_equal(r.err.kind, DC_DENIED);
+        assert_int_equal(r.err.kind, DC_TARGET_DENIED);
     }
     free(t.data);
     archive_run_done(&r);

@@ -17,6 +17,7 @@
 #include "archive_fixture.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "lib/skip.h"
 
 /* The flush: counted, and refused with this errno. */
 static int no_syncfs;
@@ -168,7 +169,7 @@ static void full_disk(void **state)
     archive_run_init(&r);
     if (mount("none", r.dir, "tmpfs", 0, "size=1m,nr_inodes=10") != 0) {
         archive_run_done(&r);
-        skip(); /* needs the right to mount */
+        skip_without("the permission to mount");
     }
     t_tar_add(&t, &(struct t_tar_entry){.name = "fits", .size = 1000});
     size_t one = t.len;

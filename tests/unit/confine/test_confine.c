@@ -26,6 +26,7 @@
 #include "decant/logging.h"
 #include "lib/dir_fixture.h"
 #include "lib/http_server.h"
+#include "lib/skip.h"
 #include "lib/tar.h"
 #include "location/kinds.h"
 #include "net/address.h"
@@ -408,7 +409,7 @@ static void unpacks_a_backup_as_it_was(void **state)
 
     (void)state;
     if (geteuid() != 0 || setxattr(dir, name, "y", 1, 0) != 0)
-        skip();
+        skip_without("CAP_SYS_ADMIN");
     t_tar_pax(&tar, "SCHILY.xattr.trusted.overlay.opaque", "y", 1);
     t_tar_add(&tar,
               &(struct t_tar_entry){.name = "./a/b/", .type = '5', .mode = 0700, .uid = 7});
@@ -457,7 +458,7 @@ static void reaches_nothing_outside_its_directory(void **state)
 
     (void)state;
     if (geteuid() != 0 || lacks(DC_CONFINE_DIRECTORY))
-        skip();
+        skip_without("root");
     assert_int_equal(stat(other, &before), 0);
     assert_stopped(into_directory(fault_of("leave", other)));
     const struct run r = run_fill(DC_CONFINEMENT_AUTO, &spec); /* only backups have them */
@@ -468,6 +469,8 @@ static void reaches_nothing_outside_its_directory(void **state)
     assert_memory_equal(&before.st_ctim, &after.st_ctim, sizeof after.st_ctim);
 
     assert_stopped(into_directory(fault_of("device", "")));
+    if (!t_may_mount())
+        skip_without("the permission to mount");
     spec = into_directory(fault_of("device", "may"));
     spec.device_nodes = true;
     assert_stopped(spec);
@@ -570,7 +573,7 @@ static void has_no_rights_and_inherits_nothing(void **state)
 
     (void)state;
     if (lacks(DC_CONFINE_USER))
-        skip();
+        skip_without("root");
     (void)snprintf(number, sizeof number, "%d", inherited);
     assert_int_equal(setenv(FAULT_NO_SECCOMP, "1", 1), 0);
     assert_int_equal(setenv("AWS_SECRET_ACCESS_KEY", "theirs", 1), 0);

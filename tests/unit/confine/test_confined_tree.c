@@ -26,6 +26,7 @@
 #include "export/disk.h"
 #include "export/tree_stream.h"
 #include "lib/dir_fixture.h"
+#include "lib/skip.h"
 #include "unit/confine/tree_faults.h"
 
 #define FILE_BYTES (3 * DC_MIB + 5)
@@ -281,7 +282,7 @@ static void reads_nothing_else_and_writes_nothing(void **state)
     assert_fault("write", DC_DENIED, TREE_STOPPED);
     assert_fault("more", DC_DENIED, TREE_STOPPED);
     if (missing & 1u << DC_CONFINE_LANDLOCK)
-        skip();
+        skip_as_not_applicable("the kernel has no Landlock");
     assert_fault("leave", DC_DENIED, TREE_STOPPED);
     assert_int_equal(setenv(TREE_NO_SECCOMP, "1", 1), 0);
     assert_fault("leave", DC_DENIED, TREE_STOPPED);
@@ -292,7 +293,7 @@ static void has_no_devices_and_no_secrets_of_the_storage(void **state)
 {
     (void)state;
     if (!add_what_root_can())
-        skip();
+        skip_without("root");
     assert_fault("privileges", DC_DENIED, TREE_STOPPED);
 }
 

@@ -21,6 +21,7 @@
 #include "lib/dir_fixture.h"
 #include "lib/http_server.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 #include "net/loop.h"
 #include "unit/confine/faults.h"
 #include "unit/confine/run.h"
@@ -295,7 +296,7 @@ static void cancel_fill_of_device(enum dc_err_kind kind, const char *text)
     struct t_device device;
 
     if (!t_device_open(&device, 2 * IMAGE_BYTES, 512))
-        skip();
+        skip_without("a loop device");
     spec.target = DC_TARGET_DEVICE;
     spec.target_path = device.path;
     start_one(0, spec_of(0));

@@ -7,9 +7,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/capability.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <cmocka.h>
 
@@ -20,6 +22,7 @@
 #include "decant/cleanup.h"
 #include "lib/dir_fixture.h"
 #include "lib/http_server.h"
+#include "lib/skip.h"
 #include "net/loop.h"
 #include "unit/confine/faults.h"
 #include "unit/confine/run.h"
@@ -199,8 +202,8 @@ static void keeps_nothing_that_its_job_does_not_need(void **state)
     struct run r;
 
     (void)state;
-    if (geteuid() != 0)
-        skip();
+    if (geteuid() != 0 || prctl(PR_CAPBSET_READ, CAP_SYS_PTRACE) != 1)
+        skip_without("CAP_SYS_PTRACE");
     for (int tries = 0; !has_proxy(spare); tries++) { /* exec(2) is still under way */
         assert_true(tries < TRIES);
         step_loop(&first);

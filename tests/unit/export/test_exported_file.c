@@ -19,6 +19,7 @@
 #include "export/digest_file.h"
 #include "export/tree_file.h"
 #include "lib/dir_fixture.h"
+#include "lib/skip.h"
 #include "lib/tool.h"
 
 static char dir[FIXTURE_DIR];
@@ -415,5 +416,7 @@ int main(void)
         cmocka_unit_test(disk_or_tree),
     };
 
+    t_require_program("qemu-img");
+    t_require_program("zstd");
     return cmocka_run_group_tests(tests, begin, end);
 }

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "gateway_fixture.h"
+#include "lib/skip.h"
 #include "rpc/rpc.h"
 
 /* --- Tests --- */
@@ -305,6 +306,7 @@ int main(void)
                                        T(forms),
                                        cmocka_unit_test(stack_gateways_end)};
 
+    t_require_program("curl");
     (void)signal(SIGPIPE, SIG_IGN);
     dc_rpc_init();
     int rc = cmocka_run_group_tests(tests, NULL, NULL);

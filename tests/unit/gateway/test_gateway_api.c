@@ -17,6 +17,7 @@
 #include "gateway_fixture.h"
 #include "lib/http_server.h"
 #include "lib/rpc_certs.h"
+#include "lib/skip.h"
 #include "rpc/rpc.h"
 
 #define GROUP_PATH "/apis/upload.cdi.kubevirt.io/v1beta1"
@@ -315,6 +316,7 @@ int main(void)
         cmocka_unit_test(discovery), cmocka_unit_test(token),   cmocka_unit_test(refused),
         cmocka_unit_test(useless),   cmocka_unit_test(unknown), cmocka_unit_test(tls_profiles)};
 
+    t_require_program("curl");
     (void)signal(SIGPIPE, SIG_IGN);
     dc_rpc_init();
     int rc = cmocka_run_group_tests(tests, setup, teardown);

@@ -18,6 +18,7 @@
 #include "gateway_fixture.h"
 #include "lib/http_server.h"
 #include "lib/server_fixture.h"
+#include "lib/skip.h"
 #include "lib/tool.h"
 #include "rpc/rpc.h"
 
@@ -375,7 +376,7 @@ static void memory_kept(void **state)
     unsigned long agent = 0, gateway = 0;
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-    skip(); /* they keep what is freed from being used again */
+    skip_as_not_applicable("the sanitizers delay the reuse of freed memory");
 #endif
     for (int i = 0; i < 3; i++) { /* the first ones have to get their buffers */
         agent = count_faults(s->node);
@@ -393,6 +394,9 @@ int main(void)
         T(manifests), T(whole),        T(parts),       T(packed),
         T(refused),   T(agent_killed), T(memory_kept), cmocka_unit_test(stack_gateways_end)};
 
+    t_require_program("curl");
+    t_require_program("qemu-img");
+    t_require_program("zstd");
     (void)signal(SIGPIPE, SIG_IGN);
     dc_rpc_init();
     int rc = cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,6 +18,7 @@
 #include "gateway/listener.h"
 #include "lib/dir_fixture.h"
 #include "lib/rpc_certs.h"
+#include "lib/skip.h"
 
 int __real_socket(int family, int type, int protocol);
 int __wrap_socket(int family, int type, int protocol);
@@ -125,7 +126,7 @@ static void relays_all_bytes_both_ways(void **state)
     (void)state;
     lacks_ipv6 = false;
     if (!has_ipv6_loopback())
-        skip();
+        skip_as_not_applicable("there is no IPv6 loopback address");
     assert_int_equal(bind(listener, (struct sockaddr *)&four, len), 0);
     assert_int_equal(listen(listener, 2), 0);
     assert_int_equal(getsockname(listener, (struct sockaddr *)&four, &len), 0);

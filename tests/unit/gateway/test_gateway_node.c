@@ -11,6 +11,7 @@
 
 #include "gateway_fixture.h"
 #include "lib/http_server.h"
+#include "lib/skip.h"
 #include "rpc/rpc.h"
 
 /* --- Which agent is asked --- */
@@ -131,6 +132,7 @@ int main(void)
     const struct CMUnitTest tests[] = {T(one_node), T(by_status), T(moved),
                                        cmocka_unit_test(stack_gateways_end)};
 
+    t_require_program("curl");
     (void)signal(SIGPIPE, SIG_IGN);
     dc_rpc_init();
     int rc = cmocka_run_group_tests(tests, NULL, NULL);

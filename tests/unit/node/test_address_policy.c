@@ -15,6 +15,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
+#include "lib/skip.h"
 #include "lib/tool.h"
 #include "net/address.h"
 #include "node/address_policy.h"
@@ -134,7 +135,7 @@ static void node_of_a_pod(void **state)
 
     (void)state;
     if (!enter_network())
-        skip();
+        skip_without("a network namespace");
     dc_address_policy_deny_node(node, deny, denied);
     assert_int_equal(dc_address_policy_init(&p, NULL, denied, &err), 0);
     dc_address_policy_apply(&p, &spec);

@@ -13,6 +13,7 @@
 #include "base/time/clock.h"
 #include "lib/http_server.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 #include "node/volume.h"
 
 #define IMAGE_BYTES (3u << 20)
@@ -88,7 +89,7 @@ static void block(void **state)
 
     (void)state;
     if (!t_device_open(&device, 8 << 20, 512))
-        skip();
+        skip_without("a loop device");
     agent_setup(&f);
     f.plugin.device = device.path;
     agent_start(&f);
@@ -231,7 +232,7 @@ static void too_large(void **state)
 
     (void)state;
     if (!t_device_open(&device, 2 << 20, 512))
-        skip();
+        skip_without("a loop device");
     agent_setup(&f);
     f.plugin.device = device.path;
     agent_start(&f);

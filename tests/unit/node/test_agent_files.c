@@ -14,6 +14,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 #include "node/fill/work_folder.h"
 #include "rpc/rpc.h"
 
@@ -217,7 +218,7 @@ static void volume_runs_full(void **state)
         if (mount("none", l.volume, "tmpfs", 0, rows[i].options) != 0) {
             down(&l);
             free(tar.data);
-            skip(); /* needs the right to mount */
+            skip_without("the permission to mount");
         }
         agent_start(&l.f);
         archive(ask(&l, "fill-1", 1, false));

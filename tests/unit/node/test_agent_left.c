@@ -18,6 +18,7 @@
 #include "decant/cleanup.h"
 #include "fill/journal.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 
 #define IMAGE_BYTES (3u << 20)
 #define THERE_BYTES (1u << 20)
@@ -166,7 +167,7 @@ static void devices_of_others(void **state)
         struct resume_fixture w;
 
         if (!t_device_open(&device, 8 << 20, 512))
-            skip();
+            skip_without("a loop device");
         resume_setup(&w, image, IMAGE_BYTES);
         resume_serve(&w);
         leave_image(&w);

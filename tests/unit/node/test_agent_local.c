@@ -14,6 +14,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 
 #define IMAGE_BYTES (1u << 20)
 #define FILE_BYTES  (7u << 20) /* less 6 %, in whole MiB */
@@ -63,7 +64,7 @@ static void device(void **state)
 
     (void)state;
     if (!t_device_open(&d, CAPACITY, 512))
-        skip();
+        skip_without("a loop device");
     up(&l, image, IMAGE_BYTES);
     l.f.local = d.path;
     agent_start(&l.f);
@@ -179,7 +180,7 @@ static void copies(void **state)
     down(&l);
 
     if (!t_device_open(&d, CAPACITY, 512))
-        skip();
+        skip_without("a loop device");
     up(&l, image, IMAGE_BYTES);
     write_file(d.path, image, IMAGE_BYTES);
     l.f.local_source = d.path;
@@ -265,7 +266,7 @@ static void copies_of_devices_are_compared(void **state)
 
     (void)state;
     if (!t_device_open(&from, CAPACITY, 512) || !t_device_open(&to, 2 * CAPACITY, 4096))
-        skip();
+        skip_without("a loop device");
     up(&l, image, IMAGE_BYTES - 512);
     l.f.local = from.path;
     fill_with_sum(&l, ask(&l, "fill-1", 1, true), sum);

@@ -12,6 +12,7 @@
 
 #include "base/num.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 
 #define IMAGE_BYTES (3u << 20)
 #define FILE_BYTES  (7u << 20) /* RESUME_CAPACITY less 6 %, in whole MiB */
@@ -56,7 +57,7 @@ static void block_after_a_stop(void **state)
 
     (void)state;
     if (!t_device_open(&device, 8 << 20, 512))
-        skip();
+        skip_without("a loop device");
     resume_setup(&w, image, IMAGE_BYTES);
     stall_once(&w);
     w.f.plugin.device = device.path;

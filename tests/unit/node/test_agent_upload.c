@@ -13,6 +13,7 @@
 #include "decant/agent.h"
 #include "decant/err.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 #include "node/tasks/tasks.h"
 #include "rpc/rpc.h"
 #include "rpc/rpc_client.h"
@@ -246,7 +247,7 @@ static void rejected_bytes_are_erased(void **state)
 
     (void)state;
     if (!t_device_open(&device, 2 << 20, 512))
-        skip();
+        skip_without("a loop device");
     assert_int_equal(dc_sha256_hex(zeros, SIZE, checksum + strlen(checksum), &err), 0);
     set_up(&f);
     f.plugin.device = device.path;

@@ -15,6 +15,7 @@
 
 #include "decant/cleanup.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 #include "node/volume.h"
 
 static char dir[64];
@@ -66,7 +67,7 @@ static void looked_at(void **state)
     assert_int_equal(err.kind, DC_DEVICE);
     dc_err_clear(&err);
     if (!t_device_open(&device, 8 << 20, 512))
-        skip();
+        skip_without("a loop device");
     assert_int_equal(dc_volume_inspect(device.path, &block, &err), 0);
     assert_true(block);
     assert_int_equal(dc_volume_bytes(device.path, &bytes, &err), 0);

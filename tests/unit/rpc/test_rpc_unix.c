@@ -17,6 +17,7 @@
 
 #include <cmocka.h>
 
+#include "lib/skip.h"
 #include "rpc_fixture.h"
 
 static void live_socket_is_kept(void **state)
@@ -157,7 +158,7 @@ static void other_users(void **state)
 
     (void)state;
     if (geteuid() != 0)
-        skip(); /* only root can be somebody else */
+        skip_without("root");
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const struct dc_rpc_server_config config = {
             .workers = 1, .queue = 1, .allow_uids = guests, .n_allow_uids = cases[i].guests};
@@ -196,7 +197,7 @@ static void refusal_is_logged(void **state)
 
     (void)state;
     if (geteuid() != 0)
-        skip();
+        skip_without("root");
     assert_int_equal(fixture_start(&f, 1, 1, NULL, &err), 0);
     snprintf(path, sizeof path, "%s/s.sock", f.dir);
     assert_int_equal(chmod(f.dir, 0755), 0);

@@ -15,6 +15,7 @@
 #include <cmocka.h>
 
 #include "decant/cleanup.h"
+#include "lib/skip.h"
 
 void place_file(struct place *p, bool reads_zero)
 {
@@ -35,11 +36,18 @@ void place_file(struct place *p, bool reads_zero)
     free(garbage);
 }
 
+void require_engine(enum dc_engine engine)
+{
+    if (engine == DC_ENGINE_URING && !t_has_io_uring())
+        skip_without("io_uring");
+}
+
 void place_open(struct place *p, enum dc_engine engine, bool reads_zero)
 {
     const struct dc_sink_options options = {.engine = engine, .slots = 4, .slot_bytes = SLOT};
     struct dc_err err = {0};
 
+    require_engine(engine);
     place_file(p, reads_zero);
     assert_int_equal(dc_sink_open(&p->target, &options, &p->sink, &err), 0);
 }

@@ -17,6 +17,9 @@ void place_file(struct place *p, bool reads_zero);
 void place_open(struct place *p, enum dc_engine engine, bool reads_zero);
 void place_close(struct place *p);
 
+/* Skips the test if this machine does not permit the engine. */
+void require_engine(enum dc_engine engine);
+
 /* Submit, and reap until nothing is in flight; the first failure. */
 struct dc_err settle(struct dc_sink *k);
 /* DATA, all of it 'd', or ZERO. */

@@ -16,6 +16,7 @@
 
 #include "base/num.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 #include "sink/readback.h"
 #include "sink_fixture.h"
 
@@ -298,7 +299,7 @@ static void devices(void **state)
         struct dc_err err = {0};
 
         if (!t_device_open(&d, LEN, blocks[i]))
-            skip();
+            skip_without("a loop device");
         assert_int_equal(pwrite(d.fd, b->image, LEN, 0), LEN);
         assert_int_equal(fsync(d.fd), 0);
         b->sum = (struct dc_sum){0};

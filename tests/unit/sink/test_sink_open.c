@@ -19,6 +19,7 @@
 
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "lib/skip.h"
 #include "sink_fixture.h"
 
 /* What the kernel answers instead of doing it; 0: it does it. */
@@ -111,6 +112,10 @@ static void a_kernel_that_refuses(void **state)
         struct place p;
         struct dc_err err = {0};
 
+        if (rows[i].got && strcmp(rows[i].got, "uring") == 0 && !t_has_io_uring()) {
+            report_skipped_without("io_uring");
+            continue;
+        }
         place_file(&p, true);
         refuse = rows[i].refuse;
         (void)dc_sink_open(&p.target, &options, &p.sink, &err);
@@ -139,6 +144,7 @@ static void a_failed_submit_stays_failed(void **state)
     struct dc_err err = {0};
 
     (void)state;
+    require_engine(options.engine);
     place_file(&p, false);
     assert_int_equal(dc_sink_open(&p.target, &options, &p.sink, &err), 0);
     put(p.sink, DC_SPAN_DATA, 0, SLOT);
@@ -224,7 +230,7 @@ static void seccomp_that_forbids(void **state)
     assert_true(WIFEXITED(status));
     if (WEXITSTATUS(status) == NO_FILTER) {
         place_close(&p);
-        skip();
+        skip_without("seccomp");
     }
     assert_int_equal(WEXITSTATUS(status), AS_WANTED);
     check(&p, 0, SLOT, 'd');

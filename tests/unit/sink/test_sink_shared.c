@@ -60,7 +60,10 @@ struct scene {
 
 static enum dc_engine engine_of(void **state)
 {
-    return *(const enum dc_engine *)*state;
+    enum dc_engine engine = *(const enum dc_engine *)*state;
+
+    require_engine(engine);
+    return engine;
 }
 
 static void guest_open(struct scene *s, unsigned i, enum dc_engine engine)
@@ -80,6 +83,7 @@ static void scene_open(struct scene *s, enum dc_engine engine)
     const struct dc_sink_options options = {.engine = engine, .slots = 1, .slot_bytes = SLOT};
     struct dc_err err = {0};
 
+    require_engine(engine);
     kernel.submit_fails = kernel.no_ranges = false;
     for (unsigned i = 0; i < ALL; i++)
         place_file(&s->p[i], false);

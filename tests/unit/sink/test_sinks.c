@@ -26,6 +26,7 @@
 #include "decant/sink.h"
 #include "decant/stage.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 #include "sink/sinks.h"
 #include "sink/target.h"
 #include "sink_fixture.h"
@@ -96,7 +97,10 @@ static int kernel_obeys(void **state)
 
 static enum dc_engine engine_of(void **state)
 {
-    return *(const enum dc_engine *)*state;
+    enum dc_engine engine = *(const enum dc_engine *)*state;
+
+    require_engine(engine);
+    return engine;
 }
 
 static void writes_and_zeros(void **state)
@@ -318,7 +322,7 @@ static void a_device_that_shrinks_has_gone(void **state)
     struct dc_err err = {0};
 
     if (!t_device_open(&d, 16 * SLOT, 512))
-        skip();
+        skip_without("a loop device");
     assert_int_equal(dc_target_open_device(d.path, &p.target, &err), 0);
     assert_int_equal(dc_sink_open(&p.target, &options, &p.sink, &err), 0);
     put(p.sink, DC_SPAN_DATA, 8 * SLOT, SLOT);
@@ -352,7 +356,7 @@ static void a_device_full_of_garbage(void **state)
 
         if (!t_device_open(&d, 16 * SLOT, blocks[i])) {
             free(want);
-            skip();
+            skip_without("a loop device");
         }
         assert_int_equal(dc_target_open_device(d.path, &p.target, &err), 0);
         assert_int_equal(p.target.block, block);

@@ -19,6 +19,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "lib/image.h"
+#include "lib/skip.h"
 #include "sink/target.h"
 #include "sink_fixture.h"
 
@@ -177,7 +178,7 @@ static void a_file_behind_a_loop_device_is_left_alone(void **state)
     struct loop_config config = {.fd = (unsigned)backing, .info.lo_flags = LO_FLAGS_AUTOCLEAR};
     if (loop < 0 || ioctl(loop, LOOP_CONFIGURE, &config) != 0) {
         place_close(&p);
-        skip();
+        skip_without("a loop device");
     }
     assert_int_equal(dc_target_open_file(p.path, 0, &t, &err), -1);
     assert_int_equal(err.kind, DC_BUSY);
@@ -205,7 +206,7 @@ static void through_the_page_cache_where_it_must(void **state)
     check(&p, 0, SLOT, 'd');
     place_close(&p);
     if (!t_device_open(&d, PLACE_SLOTS * SLOT, 512))
-        skip();
+        skip_without("a loop device");
     assert_int_equal(dc_target_open_device(d.path, &p.target, &err), 0);
     assert_false(p.target.direct);
     dc_target_close(&p.target);
@@ -222,7 +223,7 @@ static void devices_are_held_alone(void **state)
 
     (void)state;
     if (!t_device_open(&d, PLACE_SLOTS * SLOT, 4096))
-        skip();
+        skip_without("a loop device");
     assert_int_equal(dc_target_open_device(d.path, &t, &err), 0);
     assert_int_equal(t.block, 4096);
     assert_int_equal(t.size, PLACE_SLOTS * SLOT);
@@ -254,7 +255,7 @@ static void taken_space_stays_taken(void **state)
         assert_int_equal(dc_target_preallocate(&p.target, PLACE_SLOTS * SLOT, &done, &err), 0);
         if (!done) {
             place_close(&p);
-            skip(); /* on this file system */
+            skip_as_not_applicable("the file system does not support it");
         }
         assert_int_equal(dc_sink_open(&p.target, &options, &p.sink, &err), 0);
         put(p.sink, DC_SPAN_ZERO, 0, 8 * SLOT);
@@ -365,7 +366,7 @@ static void identities_differ(void **state)
     place_close(&p);
     place_close(&q);
     if (!t_device_open(&d, PLACE_SLOTS * SLOT, 512))
-        skip();
+        skip_without("a loop device");
     assert_int_equal(dc_target_open_device(d.path, &p.target, &err), 0);
     assert_int_equal(dc_target_identity(&p.target, one, &err), 0);
     assert_non_null(strstr(one, ":1048576"));

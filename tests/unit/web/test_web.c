@@ -18,6 +18,7 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
+#include "lib/skip.h"
 #include "web/web.h"
 
 /* The clock of the server is moved on: nobody waits 10 s. */
@@ -380,7 +381,7 @@ static void both_versions(void **state)
 
     (void)state;
     if (probe < 0)
-        skip(); /* no IPv6 here */
+        skip_as_not_applicable("there is no IPv6 loopback address");
     close(probe);
     struct dc_web *web = serve("[::]:0");
     ask(web, "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n", got, sizeof got); /* over IPv4 */
