@@ -64,12 +64,46 @@ on_machine()
     "${words[@]}" "$@"
 }
 
+# The controllers of cgroup v2 that a cluster had to enable at the top of the hierarchy.
+readonly ENABLED_CONTROLLERS=/run/decant-cgroup-controllers
+
+enable_controllers()
+{
+    local name
+    for name in cpu cpuset memory pids; do
+        ! grep -qw $name /sys/fs/cgroup/cgroup.subtree_control || continue
+        echo +$name >/sys/fs/cgroup/cgroup.subtree_control || return
+        echo -$name >>$ENABLED_CONTROLLERS
+    done
+}
+
+# The last cluster to end disables them again.
+restore_controllers()
+{
+    [[ -s $ENABLED_CONTROLLERS ]] && ! compgen -G '/sys/fs/cgroup/decant-[0-9]*' >/dev/null || return 0
+    if xargs <$ENABLED_CONTROLLERS >/sys/fs/cgroup/cgroup.subtree_control; then
+        rm $ENABLED_CONTROLLERS
+    fi
+}
+
+# Loading br_netfilter would make the firewall filter this machine's own bridges, such as those of its VMs.
+load_modules()
+{
+    modprobe --quiet --all overlay loop || true # they may be built in
+    if [[ ! -d /proc/sys/net/bridge ]] && modprobe --quiet br_netfilter; then
+        sysctl -q -w net.bridge.bridge-nf-call-{arp,ip,ip6}tables=0
+    fi
+}
+
 # lacks_control_groups: if so, it prints which.
 lacks_control_groups()
 {
     local name
     if is_unified; then
-        { echo +cpu +cpuset +memory +pids >/sys/fs/cgroup/cgroup.subtree_control; } 2>/dev/null && return 1
+        if enable_controllers 2>/dev/null; then
+            restore_controllers
+            return 1
+        fi
         echo "the control group /sys/fs/cgroup cannot hand on cpu, cpuset, memory and pids; in a container, move all processes out of it"
         return 0
     fi
@@ -92,7 +126,7 @@ no_machines_why()
     [[ -x /usr/lib/cni/bridge ]] ||
         { echo "/usr/lib/cni/bridge is missing: apt-get install containernetworking-plugins" && return; }
     ! lacks_control_groups || return 0
-    modprobe --quiet --all overlay br_netfilter loop 2>/dev/null || true # they may be built in
+    load_modules 2>/dev/null
     grep -qw overlay /proc/filesystems || { echo "the kernel has no overlayfs" && return; }
     unshare --mount --net --uts --ipc --cgroup true 2>/dev/null ||
         { echo "this process may not make namespaces" && return; }
@@ -109,6 +143,7 @@ make_control_groups() # NODE
     if is_unified; then
         group=/sys/fs/cgroup/decant-$(<"$DIR/ports")-$1
         mkdir -p "$group/init"
+        enable_controllers
         echo "$group" >"$DIR/$1/groups"
         echo 400 >"$group/cpu.weight" # as cpu.shares below
         return
@@ -224,5 +259,6 @@ remove_machines()
     while read -r group; do
         within 30 remove_group "$group" || die "cannot remove the control group $group"
     done < <(groups)
+    restore_controllers
     [[ ! -d /sys/class/net/$(bridge) ]] || ip link delete "$(bridge)"
 }
