@@ -8,6 +8,8 @@ BEGUN_S=$(date +%s)
 source "$REPO/tests/lib/cache.sh"
 # shellcheck source-path=SCRIPTDIR source=packages.sh
 source "$REPO/tests/lib/packages.sh"
+# shellcheck source-path=SCRIPTDIR source=capabilities.sh
+source "$REPO/tests/lib/capabilities.sh"
 
 now_ms() { date +%s%3N; }
 
@@ -27,19 +29,64 @@ fail()
     exit 1
 }
 
-# step TEXT COMMAND...: run it quietly; one line when it is done, its output when it failed.
+# show_progress LOG: prints the log's last line every 30 seconds, until a line arrives or the input ends.
+show_progress()
+{
+    until read -rt 30 || (($? <= 128)); do
+        say "  ... $(tail -n 1 "$1" 2>/dev/null | tr -d '\r' | cut -c 1-100)"
+    done
+}
+
+# with_progress LOG COMMAND...: runs the command with its output in the log.
+with_progress()
+{
+    local status=0 progress
+    exec {progress}> >(trap '' INT && show_progress "$1")
+    "${@:2}" >"$1" 2>&1 </dev/null || status=$?
+    echo >&"$progress"
+    exec {progress}>&-
+    return $status
+}
+
+# step TEXT COMMAND...: runs the command quietly. Prints one line when it is done, or its output if it fails.
 step()
 {
     local text=$1 begun
     shift
     begun=$(now_ms)
-    if "$@" >"$STEP_LOG" 2>&1 </dev/null; then
+    if with_progress "$STEP_LOG" "$@"; then
         say "$text ($(elapsed "$begun"))"
         rm -f "$STEP_LOG"
         return
     fi
     tail -n 40 "$STEP_LOG" >&2
-    fail "$text: failed; the whole output is in $STEP_LOG"
+    mv "$STEP_LOG" "${STEP_LOG%.log}.$begun.log" # a step of the cleanup would overwrite it
+    fail "$text: failed; the whole output is in ${STEP_LOG%.log}.$begun.log"
+}
+
+# descendants_of PID...: prints these processes and all below them.
+descendants_of()
+{
+    local pid
+    for pid in "$@"; do
+        echo "$pid"
+        # shellcheck disable=SC2046 # process IDs
+        descendants_of $(pgrep -P "$pid")
+    done
+}
+
+# stop_jobs: terminates this shell's background jobs, which ignore Ctrl-C, and waits while they clean up.
+stop_jobs()
+{
+    local pids until=$((SECONDS + 120))
+    # shellcheck disable=SC2046 # process IDs
+    pids=$(descendants_of $(jobs -pr) | xargs)
+    [[ $pids ]] || return 0
+    # shellcheck disable=SC2086 # process IDs
+    kill $pids 2>/dev/null || true
+    while [[ $(ps -o state= -p "$pids") == *[RSD]* ]] && ((SECONDS < until)); do
+        sleep 0.2
+    done
 }
 
 # skip_python_wrapper: where python3 is a script that chooses an interpreter (pyenv), each start takes five times as long.
@@ -61,11 +108,17 @@ use_compiler_cache()
 # build PRESET [TARGET...]: configure once, then compile what changed of these targets, or of all.
 build()
 {
-    local preset=$1 dir=$REPO/build
+    local preset=$1 dir=$REPO/build werror=ON
     shift
     [[ $preset == release ]] || dir=$REPO/build/$preset
+    # A plain `cmake -B build` generates Makefiles, and CMake cannot change the generator of a build.
+    if [[ -f $dir/Makefile ]]; then
+        rm -rf "$dir"/{Makefile,CMakeCache.txt,CMakeFiles}
+    fi
+    # The compilers of other distributions have other warnings, which must not stop the build.
+    grep -qsxE 'VERSION_CODENAME=(bookworm|trixie)' /etc/os-release || werror=OFF
     if [[ ! -f $dir/build.ninja ]] || grep -qxE 'DECANT_(WERROR|TESTS):BOOL=OFF' "$dir/CMakeCache.txt"; then
-        step "configured ($preset)" cmake -S "$REPO" --preset "$preset" -DDECANT_WERROR=ON -DDECANT_TESTS=ON
+        step "configured ($preset)" cmake -S "$REPO" --preset "$preset" -DDECANT_WERROR=$werror -DDECANT_TESTS=ON
     fi
     step "built ($preset)" cmake --build "$dir" --target "${@:-all}"
 }
