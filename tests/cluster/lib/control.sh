@@ -139,7 +139,6 @@ start_control_plane()
     launch kube-apiserver
     await kube-apiserver
     launch kube-controller-manager
-    [[ -z $BASIC ]] || return 0
     define_scheduler
     launch kube-scheduler
 }

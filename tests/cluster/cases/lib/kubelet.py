@@ -86,6 +86,8 @@ class Pod:
         found = self.get(f"/api/v1/namespaces/decant-volumes/persistentvolumeclaims/{claim}")
         name = found and found["status"].get("phase") == "Bound" and found["spec"]["volumeName"]
         volume = name and self.get(f"/api/v1/persistentvolumes/{name}")
+        if volume and "local" in volume["spec"]:
+            return volume["spec"]["local"]["path"]
         handle = volume and volume["spec"]["csi"]["volumeHandle"]
         for data in self.options.data if handle else ():
             for folder, _, files in os.walk(data):
@@ -97,6 +99,8 @@ class Pod:
 
     def attach(self, name, file, is_device):
         """As a device, or mounted: what the driver and kubelet do."""
+        if os.path.isdir(file):
+            return file
         device = run("losetup", "--find", "--show", file)
         self.devices.append(device)
         if is_device:
@@ -136,7 +140,8 @@ class Pod:
                 self.targets[OPTIONS[name]] = target
             else:
                 self.share(container, name, target)
-        run("chown", "-R", f"{user}:{user}", self.home + "/tls")
+        if not self.options.same_user:
+            run("chown", "-R", f"{user}:{user}", self.home + "/tls")
         return True
 
     def share(self, container, name, target):
@@ -153,7 +158,10 @@ class Pod:
         # What a container has written goes with it.
         shutil.rmtree(self.home + "/state", ignore_errors=True)
         os.makedirs(self.home + "/state")
-        os.chown(self.home + "/state", int(user), int(user))
+        become = []
+        if not self.options.same_user:
+            os.chown(self.home + "/state", int(user), int(user))
+            become = ["setpriv", "--reuid=" + user, "--regid=" + user, "--clear-groups"]
         port = container["ports"][0]["containerPort"]
         own = {"--node-name": self.pod["spec"]["nodeName"], "--listen": f"{self.address}:{port}",
                "--state-dir": self.home + "/state", "--tls-dir": self.home + "/tls",
@@ -162,8 +170,7 @@ class Pod:
         args = [a.split("=")[0] + "=" + own[a.split("=")[0]] if a.split("=")[0] in own else a
                 for a in container["args"]]
         self.process = subprocess.Popen(
-            ["setpriv", "--reuid=" + user, "--regid=" + user, "--clear-groups",
-             self.options.program, *args], stderr=open(self.options.work + "/workers.log", "a"))
+            [*become, self.options.program, *args], stderr=open(self.options.work + "/workers.log", "a"))
         self.tell("Running", {"running": {}})
 
     def tell(self, phase, state, **more):
@@ -221,6 +228,7 @@ def main():
         parser.add_argument("--" + name, required=True)
     parser.add_argument("--hold", default="/nonexistent")
     parser.add_argument("--skip", type=int, default=0, help="pod addresses left to another kubelet.py")
+    parser.add_argument("--same-user", action="store_true", help="ignore runAsUser, which needs root")
     options = parser.parse_args()
     Pod.count += options.skip
     api, pods = Api(os.environ["KUBECONFIG"]), {}
