@@ -7,6 +7,8 @@
 here=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
 # shellcheck source-path=SCRIPTDIR source=../lib/cache.sh
 source "$here/../lib/cache.sh"
+# shellcheck source-path=SCRIPTDIR source=../lib/capabilities.sh
+source "$here/../lib/capabilities.sh"
 decant=$(realpath "$1")
 dir=$(mktemp -d /var/tmp/decant-cli.XXXXXX)
 bad=0 devices=() servers=() mounts=()
@@ -30,6 +32,15 @@ wrong()
     echo "wrong: $*"
     sed 's/^/    /' out err 2>/dev/null
     bad=1
+}
+# skipped_without WHAT: reports that a part of the test is left out. tests/run lists it.
+skipped_without() { echo "skipped: needs $1"; }
+# find_engines: sets `engines` to the values of --engine that work here.
+# shellcheck disable=SC2034 # for the caller
+find_engines()
+{
+    engines=(uring threads)
+    can_use io_uring || { engines=(threads) && skipped_without io_uring; }
 }
 # The script's last word.
 ended() { ((bad == 0)); }
@@ -78,6 +89,7 @@ device_make()
         devices+=("$device")
     else
         device=''
+        skipped_without 'a loop device'
     fi
 }
 
@@ -85,7 +97,8 @@ device_make()
 mounted()
 {
     mkdir -p "$1"
-    mount "${@:2}" "$1" 2>/dev/null && mounts+=("$1")
+    mount "${@:2}" "$1" 2>/dev/null || { skipped_without 'the permission to mount' && return 1; }
+    mounts+=("$1")
 }
 
 # wait_for FILE [REGEX]: until it has something in it, or this, or a minute is over.
