@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 
+# A plain `ctest` neither installs nor downloads anything. Tests that need the servers and tools that
+# tests/run provides have CONFIGURATIONS prepared, and run only with `ctest -C prepared`.
+
 # There are hundreds of test programs. Line tables are enough for their backtraces, and mold links
 # them much faster. Use the debug preset to inspect a test's variables.
 add_compile_options($<$<CONFIG:RelWithDebInfo>:-g1>)
@@ -57,6 +60,7 @@ add_subdirectory(fuzz)
 add_subdirectory(pipeline)
 add_subdirectory(cli)
 add_subdirectory(csi)
+add_subdirectory(harness)
 add_subdirectory(machines)
 add_subdirectory(package)
 add_subdirectory(cluster/kube)

@@ -11,7 +11,12 @@ permissions:
 jobs:
   tests:
     runs-on: ubuntu-24.04
-    timeout-minutes: 300
+    timeout-minutes: 120
+    # Together, these jobs are tests/run --full.
+    strategy:
+      fail-fast: false
+      matrix:
+        share: [first-tier, always, control-1, nodes-1, package, control-2, nodes-2, machines, control-3, own-clusters]
     container:
       image: debian:12
       # The tests attach loop devices and run kubelets, whose layers cannot lie on the container's overlay.
@@ -30,7 +35,14 @@ jobs:
           persist-credentials: false
       - uses: actions/cache@v4
         with:
-          path: ${{ env.DECANT_CACHE }}
-          key: decant-${{ hashFiles('tests/cluster/**/go.sum', 'tests/packages.txt') }}
-          restore-keys: decant-
-      - run: .ci/run
+          # Go's own caches take 5 GB, and the programs that it has built are enough.
+          path: |
+            ${{ env.DECANT_CACHE }}/*
+            !${{ env.DECANT_CACHE }}/go-cache
+            !${{ env.DECANT_CACHE }}/unpacked-*
+          key: decant-${{ matrix.share }}-${{ hashFiles('tests/cluster/**/go.sum', 'tests/packages.txt') }}
+          restore-keys: decant-${{ matrix.share }}-
+      - if: matrix.share == 'first-tier'
+        run: CI=true tests/run
+      - if: matrix.share != 'first-tier'
+        run: CI=true tests/run --share ${{ matrix.share }}

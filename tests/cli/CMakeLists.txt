@@ -1,18 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 # The program as a person runs it; loop devices where there are some.
-add_test(NAME pipeline/cli
+add_test(NAME pipeline/cli CONFIGURATIONS prepared
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/commands $<TARGET_FILE:decant>
         ${CMAKE_BINARY_DIR}/man/decant.1)
 set_tests_properties(pipeline/cli PROPERTIES LABELS pipeline TIMEOUT 900)
 foreach(script archives buckets confinement extents failures files-hub files-layers files-stores foreign images journal nbd odd-servers oracle ordinary-files push push-catalogue push-chain push-encrypted push-files push-image registry support-bundle web-identity)
-    add_test(NAME pipeline/cli-${script}
+    add_test(NAME pipeline/cli-${script} CONFIGURATIONS prepared
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} $<TARGET_FILE:decant>)
     # With sanitizers all of it takes several times as long.
     set_tests_properties(pipeline/cli-${script} PROPERTIES LABELS pipeline TIMEOUT 900 COST 60)
 endforeach()
-set_tests_properties(pipeline/cli-journal PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(pipeline/cli-journal pipeline/cli-nbd PROPERTIES SKIP_RETURN_CODE 77)
 foreach(script agent-child agent-sidecar)
-    add_test(NAME pipeline/cli-${script} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} $<TARGET_FILE:decant-node>)
+    add_test(NAME pipeline/cli-${script} CONFIGURATIONS prepared COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} $<TARGET_FILE:decant-node>)
     set_tests_properties(pipeline/cli-${script} PROPERTIES LABELS pipeline TIMEOUT 900
         ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
 endforeach()
@@ -20,14 +20,14 @@ add_executable(bucket_object bucket_object.c)
 target_link_libraries(bucket_object decant_node)
 set_target_properties(bucket_object PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 foreach(script backups bad-days bucket-objects folder-owners object-lock push-answers)
-    add_test(NAME pipeline/cli-${script}
+    add_test(NAME pipeline/cli-${script} CONFIGURATIONS prepared
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} $<TARGET_FILE:decant> $<TARGET_FILE:bucket_object>)
     set_tests_properties(pipeline/cli-${script} PROPERTIES LABELS pipeline TIMEOUT 900)
 endforeach()
 
-add_test(NAME pipeline/cli-stores COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/stores
+add_test(NAME pipeline/cli-stores CONFIGURATIONS prepared COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/stores
     $<TARGET_FILE:decant> $<TARGET_FILE:bucket_object> $<TARGET_FILE:test_store_contract>)
-add_test(NAME pipeline/cli-directory COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/directory
+add_test(NAME pipeline/cli-directory CONFIGURATIONS prepared COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/directory
     $<TARGET_FILE:decant> $<TARGET_FILE:bucket_object> $<TARGET_FILE:test_store_contract>)
 set_tests_properties(pipeline/cli-stores pipeline/cli-directory PROPERTIES LABELS pipeline TIMEOUT 900)
 
@@ -40,7 +40,7 @@ target_include_directories(agent_store PRIVATE ${PROJECT_SOURCE_DIR}/tests ${uni
 target_link_libraries(agent_store PRIVATE decant_node PkgConfig::OPENSSL PkgConfig::CMOCKA)
 target_link_options(agent_store PRIVATE LINKER:--wrap=dc_paths_is_mount)
 set_target_properties(agent_store PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-add_test(NAME pipeline/cli-agent-store
+add_test(NAME pipeline/cli-agent-store CONFIGURATIONS prepared
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/agent-store $<TARGET_FILE:decant> $<TARGET_FILE:agent_store>)
 set_tests_properties(pipeline/cli-agent-store PROPERTIES LABELS pipeline TIMEOUT 900
     ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")

@@ -20,7 +20,7 @@ include(snapshots.cmake)
 
 # NAME ARGS...: csi-sanity with these arguments; the first run builds it.
 function(sanity_test name)
-    add_test(NAME csi/sanity-${name}
+    add_test(NAME csi/sanity-${name} CONFIGURATIONS prepared
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sanity ${ARGN} $<TARGET_FILE:decant-csi>)
     set_tests_properties(csi/sanity-${name} PROPERTIES LABELS csi TIMEOUT 900 SKIP_RETURN_CODE 77)
 endfunction()

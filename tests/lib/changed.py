@@ -67,7 +67,7 @@ def main(build: str, label: str, *passed: str) -> None:
         record.parent.mkdir(exist_ok=True)
         record.write_text(json.dumps(keys))
         return
-    listed = subprocess.check_output(["ctest", "--test-dir", build, "-L", f"^{label}$", "--show-only=json-v1"])
+    listed = subprocess.check_output(["ctest", "--test-dir", build, "-C", "prepared", "-L", f"^{label}$", "--show-only=json-v1"])
     data = sum_data()
     for test in json.loads(listed)["tests"]:
         key = make_key(test, build, data)

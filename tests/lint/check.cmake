@@ -25,6 +25,6 @@ endif()
 # The gates are tested as well: each must see a planted fault. Once is enough, and sanitizers
 # have nothing to say about scripts.
 if(DECANT_TESTS AND NOT DECANT_SANITIZE)
-    add_test(NAME lint/selftest COMMAND ${lint}/selftest)
-    set_tests_properties(lint/selftest PROPERTIES LABELS "unit;plain" TIMEOUT 900)
+    add_test(NAME lint/selftest CONFIGURATIONS prepared COMMAND ${lint}/selftest)
+    set_tests_properties(lint/selftest PROPERTIES LABELS lint TIMEOUT 900)
 endif()

@@ -72,7 +72,9 @@ no_loops()
         if { exec {fd}<"$device"; } 2>/dev/null; then held+=" $device "; fi
     done
     for device in $(loops_below); do
-        [[ $held != *" $device "* ]] || losetup --detach "$device" 2>/dev/null || true
+        [[ $held == *" $device "* ]] || continue
+        umount --all-targets "$device" 2>/dev/null || true # an interrupted case may have mounted it elsewhere
+        losetup --detach "$device" 2>/dev/null || true
     done
     return 1
 )

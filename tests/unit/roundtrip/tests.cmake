@@ -9,7 +9,7 @@ target_include_directories(roundtrip_agent PRIVATE ${PROJECT_SOURCE_DIR}/tests $
 target_link_libraries(roundtrip_agent PRIVATE decant_node decant_exports PkgConfig::OPENSSL PkgConfig::CMOCKA)
 target_link_options(roundtrip_agent PRIVATE LINKER:--wrap=dc_paths_is_mount)
 set_target_properties(roundtrip_agent PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-add_test(NAME pipeline/roundtrip
+add_test(NAME pipeline/roundtrip CONFIGURATIONS prepared
     COMMAND ${PROJECT_SOURCE_DIR}/tests/cli/roundtrip $<TARGET_FILE:decant> $<TARGET_FILE:roundtrip_agent>)
 set_tests_properties(pipeline/roundtrip PROPERTIES LABELS pipeline TIMEOUT 900 COST 60 SKIP_RETURN_CODE 77
     ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")

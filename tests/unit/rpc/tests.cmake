@@ -23,7 +23,7 @@ add_executable(proto_facts ${csi_tests}/proto_facts.c)
 target_link_libraries(proto_facts PRIVATE decant_base decant_messages)
 set_target_properties(proto_facts PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 add_dependencies(proto_facts proto_desc)
-add_test(NAME csi/descriptors
+add_test(NAME csi/descriptors CONFIGURATIONS prepared
     COMMAND ${csi_tests}/descriptors $<TARGET_FILE:proto_facts> ${CMAKE_BINARY_DIR}/gen/proto.desc)
 set_tests_properties(csi/descriptors PROPERTIES LABELS csi TIMEOUT 900 SKIP_RETURN_CODE 77)
 
