@@ -64,6 +64,8 @@ refuses()
 says() { grep -qF -- "$2" "$1" || wrong "\"$2\" is not in $1"; }
 # Debian's jq needs over ten times as long to start.
 jq() { gojq "$@"; }
+# The test images are unsigned, and this machine may have any signature policy, or none.
+skopeo() { command skopeo --insecure-policy "$@"; }
 json() { jq -e "$1" out >/dev/null || wrong "not so: $1"; }
 
 # luks_make ARGUMENT...: qemu-img create with a passphrase. Its measurement of how many iterations that
