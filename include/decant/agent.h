@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * decant/agent.h - the agent: fills volumes of this node when it is told to, over gRPC
- * (proto/decant.proto, service Fills). What decant-node runs, and what a vendor can run in a node
- * plugin of its own.
+ * decant/agent.h - the node agent, which populates volumes on request.
  *
- * The agent has threads of its own. start and stop belong to one thread; the ports may be asked
- * from any. It wants SIGPIPE ignored, and takes no signals itself. Before the first: dc_init() of
- * decant/decant.h.
+ * The agent serves the gRPC service Fills of proto/decant.proto. It is the core of decant-node,
+ * and a storage vendor can run it inside a CSI node plugin.
+ *
+ * The agent runs on its own threads and installs no signal handlers. Ignore SIGPIPE and call
+ * dc_init() before you start it.
  */
 #pragma once
 #include <stdbool.h>
@@ -18,72 +18,186 @@
 
 DC_API_BEGIN
 
+/* A running agent. Created by dc_agent_start(), freed by dc_agent_stop(). */
 struct dc_agent;
 
-/* Strings are borrowed and must outlive the agent. Zero and NULL are the defaults. */
+/*
+ * The settings of an agent. Initialise the struct to zero, which selects the defaults. The
+ * strings and lists are not copied, and must stay valid until the agent has stopped.
+ *
+ * The `local_` members are for worker pods, in which the kubelet has already mounted the
+ * volume. A CSI node plugin leaves them unset.
+ */
 struct dc_agent_config {
-    const char *node_name;   /* required; Kubernetes' name of this node, for logs */
-    const char *endpoint;    /* required; "ADDRESS:PORT" (port 0: any) or "unix:///PATH.sock" */
-    const char *tls_dir;     /* ca.crt, tls.crt, tls.key; NULL: only with a unix endpoint */
-    const char *state_dir;   /* required; must survive a restart; nobody else uses it */
-    const char *kubelet_dir; /* of CSI drivers' sockets and volumes; NULL: /var/lib/kubelet */
-    const char *http_endpoint; /* "ADDRESS:PORT" of /metrics, /healthz, /readyz; NULL: none */
+    /* Required. The name of this node in Kubernetes, used in log messages. */
+    const char *node_name;
+
     /*
-     * One volume that is attached already: a block device or a directory. The agent then takes one
-     * fill, of this volume, and no other, whatever the request calls it; it calls no CSI driver.
+     * Required. The address of the gRPC service: "ADDRESS:PORT" or "unix:///PATH.sock". Port 0
+     * selects a free port, which dc_agent_port() returns.
+     */
+    const char *endpoint;
+
+    /*
+     * The directory that contains ca.crt, tls.crt and tls.key. May be NULL only if `endpoint`
+     * is a Unix socket.
+     */
+    const char *tls_dir;
+
+    /*
+     * Required. The directory for the agent's journals. It must survive a restart, and no other
+     * process may use it.
+     */
+    const char *state_dir;
+
+    /*
+     * The kubelet's root directory, which holds the sockets and volumes of CSI drivers. The
+     * default is /var/lib/kubelet.
+     */
+    const char *kubelet_dir;
+
+    /* The "ADDRESS:PORT" on which to serve /metrics, /healthz and /readyz, or NULL. */
+    const char *http_endpoint;
+
+    /*
+     * The path of a block device or directory that is already attached. If set, the agent calls
+     * no CSI driver. It accepts a single fill and writes it to this path, whichever volume the
+     * request specifies.
      */
     const char *local_volume;
-    const char *local_source; /* the same of one that the fill is a copy of; NULL: no copy */
-    bool local_lends;         /* local_volume is not filled: a fill elsewhere copies it    */
-    bool local_many;          /* local_volume is a directory with a volume for each fill_id */
-    const char *local_fill;   /* the only fill_id that is taken; NULL: the first that comes */
-    unsigned writers;         /* threads that write volumes, each for many fills; 0: 2 */
-    unsigned fills_max;       /* that run at once, 1..64; others wait for their turn; 0: 64 */
-    uint64_t bytes_per_s;     /* of all downloads together, shared evenly; 0: no limit */
+
+    /* For a clone, the block device or directory to copy to `local_volume`. Otherwise NULL. */
+    const char *local_source;
+
     /*
-     * Networks in CIDR notation, NULL-ended. No source may resolve to one in deny, nor, with or
-     * without it, to one of this node or of the machines below it: loopback, link-local, metadata
-     * services, multicast. allow makes exceptions from all of that.
+     * Do not write to `local_volume`, but serve it as the source of a clone that runs on
+     * another node. Cannot be combined with `local_source`.
+     */
+    bool local_lends;
+
+    /*
+     * Accept several fills. `local_volume` is then a directory that contains one volume for
+     * each fill, named after the fill's ID. Cannot be combined with `local_source`,
+     * `local_lends` or `local_fill`.
+     */
+    bool local_many;
+
+    /* The ID of the only fill to accept for `local_volume`. NULL accepts the first one. */
+    const char *local_fill;
+
+    /* The number of threads that write to volumes. Each runs many fills. The default is 2. */
+    unsigned writers;
+
+    /* How many fills may run at once, from 1 to 64 (the default). Others are queued. */
+    unsigned fills_max;
+
+    /* The total download rate, which is divided evenly among the fills. 0 means no limit. */
+    uint64_t bytes_per_s;
+
+    /*
+     * A NULL-terminated list of networks, in CIDR notation, that are exempt from `deny` and
+     * from the built-in address restrictions. May be NULL.
      */
     const char *const *allow;
-    const char *const *deny;
-    uint32_t stop_ms;     /* how long a stop waits for CSI drivers; 0: 20 s */
-    uint64_t fill_memory; /* bytes for the buffers of one fill; 0: as dc_fill_spec has it */
+
     /*
-     * With local_volume: where the container runtime has unpacked the image that the fill names: its
-     * directory, or a socket from which node/hand_over_root.c hands it out; NULL: it is downloaded.
+     * A NULL-terminated list of networks, in CIDR notation, to which a source's host name must
+     * not resolve. May be NULL. The node's own addresses and loopback, link-local, multicast
+     * and cloud metadata addresses are denied even if they are not listed.
+     */
+    const char *const *deny;
+
+    /* How long dc_agent_stop() waits for CSI drivers. The default is 20 seconds. */
+    uint32_t stop_ms;
+
+    /*
+     * The buffer memory for each fill, in bytes. For the default, see `memory_bytes` in struct
+     * dc_fill_spec.
+     */
+    uint64_t fill_memory;
+
+    /*
+     * With `local_volume`, the place where the container runtime has unpacked the container
+     * image to import. This is a directory, or a Unix socket that passes the directory's file
+     * descriptor. If NULL, the agent downloads the image.
      */
     const char *local_image;
+
     /*
-     * Sources are read and parsed in child processes that reach only their source and their volume. These run
-     * confined_program, a decant or decant-node of this library's version; NULL: there are none. Where a part of the
-     * confinement is not possible, that is logged; with confinement_required the start, or the fill, fails.
+     * Fail the agent's start, or the fill, if any protection of the sandbox is unavailable. By
+     * default this is only logged. Requires `confined_program`.
      */
     bool confinement_required;
+
+    /*
+     * The path of a `decant` or `decant-node` program of the same version as this library. The
+     * agent runs it to read and parse each source in a sandboxed process, which can access only
+     * that source and its volume. If NULL, sources are parsed in your process.
+     */
     const char *confined_program;
-    uint64_t connections; /* of all downloads and pushes together, 1..4096; 0: 256 */
+
+    /*
+     * The limit on connections for all downloads and pushed exports together, from 1 to 4096.
+     * The default is 256.
+     */
+    uint64_t connections;
 };
 
-/* dc_agent_start(), with the size of the struct as its caller was compiled: see decant/api.h. */
+/*
+ * The exported form of dc_agent_start(), for language bindings. `config_size` is the size of
+ * the struct as the caller knows it (see decant/api.h).
+ */
 DC_API int dc_agent_start_sized(const struct dc_agent_config *config, size_t config_size,
                                 struct dc_agent **ret, struct dc_err *err);
 
-/* Bring back what a crash left, then serve. DC_BUSY: another agent has state_dir. */
+/*
+ * Starts an agent. The agent recovers the fills that an earlier run recorded in `state_dir`,
+ * and then serves requests on its own threads.
+ *
+ * Returns 0 and stores the agent in `*ret`; free it with dc_agent_stop(). On failure, returns
+ * -1 and sets `*err`. The call can then be repeated, for example until the certificate in
+ * `tls_dir` exists. The errors include:
+ *
+ *    DC_BAD_INPUT    a member of `config` is invalid
+ *    DC_BUSY         another agent is using `state_dir`
+ *    DC_UNSUPPORTED  the program was built for a later version of the library
+ *
+ * Call this function and dc_agent_stop() from the same thread.
+ */
 static inline int dc_agent_start(const struct dc_agent_config *config, struct dc_agent **ret,
                                  struct dc_err *err)
 {
     return dc_agent_start_sized(config, sizeof *config, ret, err);
 }
 
-DC_API int dc_agent_port(const struct dc_agent *agent);
-DC_API int dc_agent_http_port(const struct dc_agent *agent); /* 0: none */
-/* local_volume: the fill that there was has been released; nothing is left to do. Any thread. */
-DC_API bool dc_agent_over(const struct dc_agent *agent);
 /*
- * Take no calls, end all fills with their journals on disk, detach their volumes, free. NULL is
- * allowed. False: a driver did not answer in stop_ms, and a thread of ours still waits for it.
- * Nothing is freed then: leave the process (the journal tells the next agent what is attached), or
- * ask again.
+ * Returns the TCP port of the agent's gRPC service. Can be called from any thread, until
+ * dc_agent_stop() is called.
+ */
+DC_API int dc_agent_port(const struct dc_agent *agent);
+
+/*
+ * Returns the port of the metrics and health endpoints, or 0 if `http_endpoint` was not set.
+ * Can be called from any thread, until dc_agent_stop() is called.
+ */
+DC_API int dc_agent_http_port(const struct dc_agent *agent);
+
+/*
+ * Returns true once the single fill of an agent with a `local_volume` has been released, which
+ * means that the process can exit. Can be called from any thread.
+ */
+DC_API bool dc_agent_over(const struct dc_agent *agent);
+
+/*
+ * Stops and frees an agent. The agent stops accepting requests, ends all fills with their
+ * journals saved, and detaches their volumes. `agent` may be NULL.
+ *
+ * Returns true on success. Returns false if a CSI driver did not respond within `stop_ms`. A
+ * thread is then still waiting for the driver, and the agent is not freed. Either call this
+ * function again or leave with _exit(2); the next agent finds the attached volumes in the
+ * journal.
+ *
+ * Blocks the caller. Call it from the thread that started the agent.
  */
 DC_API bool dc_agent_stop(struct dc_agent *agent);
 

@@ -1,15 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * decant/api.h - the mark of what libdecant offers. A function with DC_API is exported, and is
- * part of what the version number speaks of; everything else stays inside the library.
+ * decant/api.h - macros and conventions that all public headers share.
  *
- * Structs grow at their end. Those that a program fills in reach the library with their size, which
- * an inline function adds, so that members of later versions are taken as zero.
+ * Errors: a function that can fail returns 0 on success. On failure it returns -1 and describes
+ * the cause in its `err` argument (see decant/err.h). Output arguments are named `ret`, and are
+ * written only on success. Pointer arguments must not be NULL unless stated otherwise.
+ *
+ * Compatibility: new versions only append members to structs. Inline wrappers pass the size of
+ * each struct that a program fills in, and the library treats the members beyond that size as
+ * zero.
  */
 #pragma once
 
+/* Marks a function that libdecant exports and keeps compatible between versions. */
 #define DC_API __attribute__((visibility("default")))
 
+/* DC_API_BEGIN and DC_API_END give the declarations between them C linkage in C++. */
 #ifdef __cplusplus
 #define DC_API_BEGIN extern "C" {
 #define DC_API_END   }

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* decant/err.h - why an operation failed, in one value that owns no memory. */
+/*
+ * decant/err.h - error reporting.
+ *
+ * The functions in this header keep no global state, and can be called from any thread.
+ */
 #pragma once
 #include <stdbool.h>
 
@@ -8,11 +12,11 @@
 DC_API_BEGIN
 
 /*
- * One row per kind: name, gRPC status code, whether trying again can help, and the reason
- * shown in Kubernetes Events and conditions. The RPC layer, the retry policy and the events
- * read this table, so they cannot disagree.
+ * The kinds of error. Each row has the name (DC_ is prepended in enum dc_err_kind), the gRPC
+ * status code, whether a retry can help, and the reason shown in Kubernetes events and
+ * conditions. The RPC layer, the retry policy and the events all use this table.
  *
- * gRPC numbers: google.golang.org/grpc/codes, checked against gRPC core's in proto/.
+ * The status codes are those of google.golang.org/grpc/codes.
  */
 #define DC_ERR_KINDS(X)                            \
     X(BAD_INPUT, 3, false, "InvalidSource")        \
@@ -39,6 +43,7 @@ DC_API_BEGIN
     X(NOT_EMPTY, 9, false, "VolumeNotEmpty")       \
     X(TARGET_DENIED, 7, false, "VolumeAccessDenied")
 
+/* The category of an error. Later versions may add kinds; treat those like DC_INTERNAL. */
 enum dc_err_kind {
     DC_OK,
 #define DC_ERR_KIND_(name, grpc, retry, reason) DC_##name,
@@ -46,45 +51,73 @@ enum dc_err_kind {
 #undef DC_ERR_KIND_
 };
 
+/*
+ * Describes why an operation failed. Initialise it to zero. It owns no memory, so it can be
+ * copied and does not have to be freed.
+ *
+ * One struct can be reused for any number of calls, since each failure replaces the previous
+ * one. Read it only after a call has returned -1.
+ */
 struct dc_err {
-    enum dc_err_kind kind; /* DC_OK until something fails                  */
-    int sys;               /* errno behind the failure, or 0               */
-    const char *at;        /* "file.c:line" of the first dc_fail(), static */
-    char msg[512];         /* outermost context first, cut when too long   */
+    enum dc_err_kind kind; /* The category of the error, or DC_OK if there is none. */
+    int sys;               /* The errno value that caused the error, or 0. */
+    const char *at;        /* Where the error was raised, as a static "file.c:line" string. */
+    char msg[512]; /* A message for people, outermost context first. May be truncated. */
 };
 
+/* DC_STR() expands a macro and turns the result into a string literal. */
 #define DC_STR_(x) #x
 #define DC_STR(x)  DC_STR_(x)
 
 /*
- * Record a failure and return -1. *err must still be DC_OK: the first cause wins.
- * sys, when not 0, adds strerror(sys) to the text.
+ * Records an error in `*err` and evaluates to -1. `kind` must not be DC_OK. The arguments after
+ * `sys` are a printf format and its values. If `sys` is not 0, strerror(sys) is appended to the
+ * message.
  */
 #define dc_fail(err, kind, sys, ...) \
     dc_always_failed(                \
         dc_fail_at((err), __FILE_NAME__ ":" DC_STR(__LINE__), (kind), (sys), __VA_ARGS__))
+
+/*
+ * Implements dc_fail(): replaces the contents of `*err` and returns -1. `at` is not copied, so
+ * it must be a static string.
+ */
 DC_API int dc_fail_at(struct dc_err *err, const char *at, enum dc_err_kind kind, int sys,
                       const char *fmt, ...) __attribute__((format(printf, 5, 6), nonnull(1)));
 
-/* -1, also in the eyes of compilers and analysers, which cannot see into dc_fail_at(). */
+/* Returns -1. This shows compilers and static analysers that dc_fail() is always -1. */
 static inline int dc_always_failed(int rc)
 {
     (void)rc;
     return -1;
 }
 
-/* Put what the caller was doing in front of the message; return -1. */
+/*
+ * Prepends context, formatted as by printf, to the message in `*err`, and returns -1. If `*err`
+ * holds no error, it becomes a DC_INTERNAL error.
+ */
 DC_API int dc_wrap(struct dc_err *err, const char *fmt, ...)
     __attribute__((format(printf, 2, 3), nonnull(1)));
 
-/* Forget a failure that is survived; say "ignoring" in a log line before. */
+/* Resets `*err` to DC_OK with an empty message. */
 DC_API void dc_err_clear(struct dc_err *err);
 
-DC_API bool dc_err_retryable(enum dc_err_kind kind);     /* for the work queue             */
-DC_API int dc_err_grpc(enum dc_err_kind kind);           /* for the RPC layer; DC_OK -> 0  */
-DC_API const char *dc_err_reason(enum dc_err_kind kind); /* for Events; static, CamelCase  */
-DC_API const char *dc_err_name(enum dc_err_kind kind);   /* for logs; static, "NOT_FOUND"  */
-/* The kind whose reason is `reason` (as it came over the wire), or DC_INTERNAL. */
+/* Returns whether an operation that failed with this kind of error may succeed on a retry. */
+DC_API bool dc_err_retryable(enum dc_err_kind kind);
+
+/* Returns the gRPC status code for a kind of error, or 0 for DC_OK. */
+DC_API int dc_err_grpc(enum dc_err_kind kind);
+
+/*
+ * Returns the Kubernetes event reason for a kind of error as a static string, such as
+ * "SourceNotFound".
+ */
+DC_API const char *dc_err_reason(enum dc_err_kind kind);
+
+/* Returns the name of a kind of error as a static string, such as "NOT_FOUND". */
+DC_API const char *dc_err_name(enum dc_err_kind kind);
+
+/* Returns the kind of error that has this event reason, or DC_INTERNAL if there is none. */
 DC_API enum dc_err_kind dc_err_kind_of(const char *reason);
 
 DC_API_END

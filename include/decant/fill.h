@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * decant/fill.h - fill one volume from one source: the engine's front door.
+ * decant/fill.h - the engine, which populates a volume from a source.
  *
- * A fill lives on a dc_loop (decant/loop.h) and belongs to that loop's thread. Many fills
- * share one loop; each owns its sink, its buffers and its connections. Memory is fixed at start.
+ * A "fill" is one run of the engine: it reads a source, decompresses and converts it, and
+ * writes the result to a target. A "probe" inspects a source without writing anything.
+ *
+ * Both run on an event loop (see decant/loop.h). Call all functions in this header on the
+ * thread of that loop; callbacks run there too. Many fills can share a loop. Each has its own
+ * buffers and connections, and its memory limit is fixed when it starts.
  */
 #pragma once
 #include <stdbool.h>
@@ -18,110 +22,251 @@
 DC_API_BEGIN
 
 struct dc_loop;
+
+/* A running fill. The library frees it when its done() callback returns. */
 struct dc_fill;
+
+/* A set of fills that may share downloads. See dc_fill_group_new(). */
 struct dc_fill_group;
 
+/* The type of object that a fill writes to. */
 enum dc_target_kind {
-    DC_TARGET_DEVICE,    /* a block device, opened exclusively; its tail is zeroed        */
-    DC_TARGET_FILE,      /* a regular file, made or replaced; sparse where the image is   */
-    DC_TARGET_DIRECTORY, /* for an archive, which is unpacked into it, or DC_SOURCE_FILES */
+    /* A block device, opened exclusively. By default, the space after the image is zeroed. */
+    DC_TARGET_DEVICE,
+
+    /* A regular file, which is created or replaced. Holes in the image stay sparse. */
+    DC_TARGET_FILE,
+
+    /* A directory, which receives the files of an archive or of a DC_SOURCE_FILES source. */
+    DC_TARGET_DIRECTORY,
 };
 
+/* The I/O mechanism that writes to the target. */
 enum dc_engine {
-    DC_ENGINE_AUTO,    /* io_uring, and threads where it is not allowed */
-    DC_ENGINE_URING,   /* DC_DEVICE where it is not allowed           */
-    DC_ENGINE_THREADS, /* pwrite(2) in a few threads                    */
+    DC_ENGINE_AUTO,    /* Use io_uring if it is permitted, and threads otherwise. */
+    DC_ENGINE_URING,   /* Use io_uring, and fail with DC_DEVICE if it is not permitted. */
+    DC_ENGINE_THREADS, /* Call pwrite(2) from a few threads. */
 };
 
+/*
+ * Describes a fill. Initialise the struct to zero, which selects the defaults.
+ *
+ * Four members control how a block device is zeroed. "Holes" are the ranges of zeros inside the
+ * image, and the "tail" is the space from the end of the image to the end of the device.
+ *
+ *    Member          Holes                     Tail
+ *    --------------  ------------------------  --------------------------
+ *    (none)          zeroed                    zeroed
+ *    keep_tail       zeroed                    preserved, byte for byte
+ *    zero_limit      zeroed without a read     zeroed only up to the limit
+ *    reads_as_zeros  not written               not written
+ *    preallocate     zeroed and allocated      zeroed and allocated
+ *
+ * `preallocate` disables `zero_limit` and `reads_as_zeros`. `keep_tail` preserves the tail
+ * whatever else is set. `reads_as_zeros` takes precedence over `zero_limit`.
+ */
 struct dc_fill_spec {
-    const char *id; /* for logs; at most 64 bytes */
+    /* The name of the fill in log messages, at most 64 bytes long. */
+    const char *id;
+
+    /* Required. The data to read. */
     struct dc_source_spec source;
+
+    /* Whether `target_path` is a block device, a file or a directory. */
     enum dc_target_kind target;
+
+    /* Required. The path to write to. */
     const char *target_path;
+
+    /* The minimum size of a target file. If 0, the file is as large as the image. */
+    uint64_t file_bytes;
+
     /*
-     * FILE: the size that the file gets, when the image is not larger; 0: the image's.
-     * FILE: max_bytes: an image above it is refused before the first write; 0: no limit.
+     * The size limit for a target file, or 0 for none. An image that is known to be larger is
+     * rejected before the first write.
      */
-    uint64_t file_bytes, max_bytes;
+    uint64_t max_bytes;
+
     /*
-     * "sha256:HEX" of the bytes as served; "sha256": computed, not compared; NULL: neither. It
-     * costs a thread of its own.
+     * The expected checksum of the source before decompression, as "sha256:HEX". "sha256" alone
+     * computes the checksum without comparing it, and NULL does neither. The computation uses
+     * an extra thread.
      */
     const char *checksum;
-    const char *validator; /* the source must still be this one; NULL: any                   */
-    const char *
-        format; /* "raw", "qcow2", "vmdk", "vdi", "vhd" or "vhdx", once unpacked; NULL: by its magic */
-    uint64_t memory_bytes; /* for buffers; 0: 64 MiB at most, less where that is as fast, and
-                              up to 136 MiB more where xz -9 or zstd --long ask for it */
-    enum dc_engine engine;
-    unsigned connections; /* at most, where several are faster; 0: 32                        */
+
     /*
-     * Where a fill that is killed goes on: a file of its own, which the fill makes, keeps up to
-     * date and removes once it has ended well; NULL: none. Another source or target in it is
-     * DC_PRECONDITION; a source or a target that has changed starts over. Without
-     * journal_target and group, a fill that has resumed reads the image back at its end.
+     * The version that the source must still have: the `validator` (ETag or Last-Modified date)
+     * that a probe reported. NULL accepts any version.
+     */
+    const char *validator;
+
+    /*
+     * The image format after decompression: "raw", "qcow2", "vmdk", "vdi", "vhd" or "vhdx". If
+     * NULL, the format is detected from the content.
+     */
+    const char *format;
+
+    /*
+     * The memory for buffers, at least 1 MiB. By default a fill uses up to 64 MiB, or less if
+     * that is as fast, plus up to 136 MiB for data compressed with xz -9 or zstd --long.
+     */
+    uint64_t memory_bytes;
+
+    /* The I/O mechanism for writes. The default is DC_ENGINE_AUTO. */
+    enum dc_engine engine;
+
+    /*
+     * The limit on parallel connections to the source. Several are used only if that is faster.
+     * The default is 32.
+     */
+    unsigned connections;
+
+    /*
+     * The file in which to save progress so that an interrupted fill can resume, or NULL. The
+     * fill creates the file, and removes it on success. Not allowed for streams and
+     * directories.
+     *
+     * A journal of a different source or target causes DC_PRECONDITION. If the source or target
+     * has been modified, the fill starts over. Unless `journal_target` or `group` is set, a
+     * resumed fill reads the image back at the end to verify it.
      */
     const char *journal_path;
-    /* Names the target in it, where its path may change; cut at 255 bytes; NULL: the path. */
-    const char *journal_target;
-    /* Where a qcow2 image that cannot be read by range puts aside what it needs later; NULL, 0:
-     * /var/tmp, 4 GiB at most. Usual images need little. */
-    const char *spill_dir;
-    uint64_t spill_bytes;
-    bool verify;      /* read everything back at the end: DC_DEVICE when it differs          */
-    bool preallocate; /* FILE: take the space before the first write; DEVICE: write all zeros */
-    bool keep_tail;   /* DEVICE: leave alone what is behind the image                        */
-    bool device_nodes; /* DIRECTORY: unpack device nodes and fifos too                       */
-    bool
-        outside_links; /* has no effect: symbolic links are unpacked as they are                */
-    /* Without memory_bytes: use the further 136 MiB for speed, for parallel xz and distant servers. */
-    bool fast_unpack;
-    uint32_t retry_max_ms; /* the longest wait before a retry of the download; 0: 10 s       */
-    struct dc_fill_group *group; /* fills with which it may share a download; NULL: none     */
+
     /*
-     * DC_SOURCE_FILES. Such a fill keeps files and journal in the folder .decant-files of the target until all is verified; the next
-     * fill goes on with that. It replaces nothing: a name that the target has already is DC_EXISTS. Owner and modes also override those in an archive.
+     * A stable name that identifies the target in the journal, for targets whose path can
+     * change. It is truncated to 255 bytes. The default is `target_path`.
      */
-    const char *owner;                  /* "UID:GID" of files and folders; NULL: the caller's */
-    uint32_t file_mode, directory_mode; /* permissions; 0: 0644 and 0755 */
-    /* DEVICE: the caller knows that all of it reads as zeros, so none are written. */
-    bool reads_as_zeros;
-    bool sums_content; /* DEVICE, FILE: the progress gets content_sum */
+    const char *journal_target;
+
     /*
-     * DIRECTORY: the size of the volume. Files and folders are counted against it, because not
-     * all storage enforces it: DC_NO_SPACE. 0: the file system alone decides.
+     * The directory for temporary data when a qcow2 image has to be read sequentially. The
+     * default is /var/tmp.
+     */
+    const char *spill_dir;
+
+    /*
+     * The limit on temporary data in `spill_dir`. The default is 4 GiB; most images need
+     * little.
+     */
+    uint64_t spill_bytes;
+
+    /*
+     * Read the target back at the end, and fail with DC_DEVICE if it differs. Not allowed for
+     * DC_SOURCE_FILES.
+     */
+    bool verify;
+
+    /*
+     * Allocate all space. A file is allocated before the first write; on a block device, all
+     * zeros are written. Not allowed for directories.
+     */
+    bool preallocate;
+
+    /* Preserve the data after the end of the image. Allowed only for block devices. */
+    bool keep_tail;
+
+    /* When unpacking an archive into a directory, also create device nodes and FIFOs. */
+    bool device_nodes;
+
+    /* Ignored, and kept for compatibility. Symbolic links are always unpacked unchanged. */
+    bool outside_links;
+
+    /*
+     * Use up to 136 MiB of extra memory for parallel xz decompression and for servers with high
+     * latency. Ignored if `memory_bytes` is set.
+     */
+    bool fast_unpack;
+
+    /* The longest delay before a failed download is retried. The default is 10 seconds. */
+    uint32_t retry_max_ms;
+
+    /* The group of fills with which to share downloads, or NULL. Must outlive the fill. */
+    struct dc_fill_group *group;
+
+    /*
+     * The owner, as "UID:GID", of the files and directories in a target directory. Overrides
+     * the owners in an archive. For DC_SOURCE_FILES, the default is the calling process.
+     */
+    const char *owner;
+
+    /*
+     * The permissions of the files in a target directory. Overrides the modes in an archive.
+     * For DC_SOURCE_FILES, the default is 0644.
+     */
+    uint32_t file_mode;
+
+    /*
+     * The permissions of the subdirectories in a target directory. Overrides the modes in an
+     * archive. For DC_SOURCE_FILES, the default is 0755.
+     */
+    uint32_t directory_mode;
+
+    /*
+     * The caller guarantees that the whole block device reads as zeros, so the fill does not
+     * write any. Ignored when a fill resumes or starts over.
+     */
+    bool reads_as_zeros;
+
+    /* Compute `content_sum` in struct dc_fill_progress. For block devices and files only. */
+    bool sums_content;
+
+    /*
+     * The capacity of a target directory. The fill fails with DC_NO_SPACE if its files and
+     * directories exceed this, because some storage does not enforce a volume's size. If 0,
+     * only the file system sets a limit.
      */
     uint64_t volume_bytes;
+
     /*
-     * DEVICE: space beyond the image is zeroed only up to this offset, a multiple of 4096, and
-     * holes are zeroed without being read first. Unlike keep_tail, this promises nothing about
-     * the rest of the device, so downloads can be shared. 0: up to the end of the device.
-     * Ignored with preallocate.
+     * On a block device, zero the space after the image only up to this offset, which must be a
+     * multiple of 4096. Holes are then zeroed without being read first. Unlike `keep_tail`,
+     * this guarantees nothing about the rest of the device, so downloads can still be shared. 0
+     * means the end of the device.
      */
     uint64_t zero_limit;
 };
 
+/*
+ * The callbacks of a fill. They run on the thread of the event loop. Their `progress` and `err`
+ * arguments are valid only during the call.
+ */
 struct dc_fill_events {
-    /* Optional. Something changed; at most every 100 ms. */
+    /* Optional. Called when the progress has changed, at most every 100 ms. */
     void (*progress)(void *arg, const struct dc_fill_progress *progress);
+
     /*
-     * Required. Exactly once: everything is durable and verified (DC_OK), or why not. Nothing
-     * of the target is open any more. The fill is freed on return.
+     * Required. Called exactly once, after the target has been closed. If `err->kind` is DC_OK,
+     * all data is durable and verified. The fill is freed when this callback returns.
      */
     void (*done)(void *arg, const struct dc_fill_progress *progress, const struct dc_err *err);
+
+    /* Passed to both callbacks as their first argument. */
     void *arg;
 };
 
-/* dc_fill_start(), with the sizes of the structs as its caller was compiled: see decant/api.h. */
+/*
+ * The exported form of dc_fill_start(), for language bindings. The sizes are those of `*spec`,
+ * `spec->source` and `*events` as the caller knows them (see decant/api.h).
+ */
 DC_API int dc_fill_start_sized(struct dc_loop *loop, const struct dc_fill_spec *spec,
                                size_t spec_size, size_t source_size,
                                const struct dc_fill_events *events, size_t events_size,
                                struct dc_fill **ret, struct dc_err *err);
 
 /*
- * Start. Wrong specs fail at once (DC_BAD_INPUT); what the world answers comes through done().
- * Strings in spec are copied. A target that is mounted or held by somebody is DC_BUSY; one that
- * is too small is DC_NO_SPACE and says the size that is needed, before the first write.
+ * Starts a fill on `loop`. `spec`, its strings and `events` are copied. Call this on the thread
+ * of the loop.
+ *
+ * Returns 0 and stores the fill in `*ret`. The library owns the fill, and the pointer is valid
+ * until done() returns. On failure, returns -1, sets `*err` and never calls done():
+ *
+ *    DC_BAD_INPUT    `spec` is invalid
+ *    DC_NO_MEMORY    an allocation failed
+ *    DC_UNSUPPORTED  the program was built for a later version of the library
+ *
+ * Errors of the source and the target are reported to done(). These include DC_BUSY if the
+ * target is mounted or in use, and DC_NO_SPACE if it is too small. If the size of the image is
+ * known, DC_NO_SPACE is reported before the first write and states the required size.
  */
 static inline int dc_fill_start(struct dc_loop *loop, const struct dc_fill_spec *spec,
                                 const struct dc_fill_events *events, struct dc_fill **ret,
@@ -131,45 +276,78 @@ static inline int dc_fill_start(struct dc_loop *loop, const struct dc_fill_spec 
                                sizeof *events, ret, err);
 }
 
-/* From now on its download comes no faster than this, in bytes a second; 0: no limit. */
+/*
+ * Changes the download rate limit of a running fill. 0 removes the limit. Call this on the
+ * thread of the fill's loop.
+ */
 DC_API void dc_fill_limit(struct dc_fill *fill, uint64_t bytes_per_s);
-/* From here on it has at most so many connections, in place of dc_fill_spec.connections. */
-DC_API void dc_fill_allow_connections(struct dc_fill *fill, unsigned connections);
-/* Ask it to end; done() comes with DC_CANCELLED once nothing is in flight. */
-DC_API void dc_fill_cancel(struct dc_fill *fill);
-
-/* --- Sharing a download --- */
 
 /*
- * Fills that name one group share downloads among them: one that starts while another one reads
- * the same source writes from its buffers, and copies from its target what has passed already.
- * Which source is the same, the fills see: url, credentials, headers, certificates, rate, address
- * lists, checksum, validator, format and verify have to be equal. Archives, streams, volumes that
- * keep their tail and fills whose journal is there already read for themselves.
+ * Changes the connection limit of a running fill, replacing `connections` in its spec. 0
+ * selects the default. Call this on the thread of the fill's loop.
+ */
+DC_API void dc_fill_allow_connections(struct dc_fill *fill, unsigned connections);
+
+/*
+ * Asks a fill to stop, and returns at once. Keep running the loop: done() is called with
+ * DC_CANCELLED when no I/O is in flight. Call this on the thread of the fill's loop.
+ */
+DC_API void dc_fill_cancel(struct dc_fill *fill);
+
+/*
+ * Creates a group in which fills of the same source share one download. A fill that starts
+ * while another is downloading writes from that fill's buffers, and copies the part that it
+ * missed from that fill's target.
  *
- * Whatever happens to one of them is its own: when the one that reads is cancelled, or its target
- * fails, the others start anew and one of them reads. Only what is wrong with the source is wrong
- * for all. A fill that shares keeps no journal; its `pulled` is 0, and `durable` falls back when
- * it starts anew. The one that reads ends no sooner than the others have what they need of it.
+ * Two fills share only if their URL, credentials, headers, certificates, rate limit, address
+ * lists, checksum, validator, format and `verify` are equal. Archives, streams, fills with
+ * `keep_tail` and fills with an existing journal never share.
  *
- * All fills of a group are on one loop. Freed when none of them runs; NULL is allowed.
+ * An error of the source fails all fills that share it. If the downloading fill is cancelled or
+ * its target fails, the others start over and one of them downloads. The downloading fill does
+ * not end until the others have what they need from it. The others keep no journal and report 0
+ * in `pulled`, and their `durable` count drops if they start over.
+ *
+ * Returns 0 and stores the group in `*ret`; free it with dc_fill_group_free(). On failure,
+ * returns -1 with DC_NO_MEMORY. All fills of a group must run on the same loop.
  */
 DC_API int dc_fill_group_new(struct dc_fill_group **ret, struct dc_err *err);
+
+/* Frees a group, on any thread, after all of its fills have ended. `group` may be NULL. */
 DC_API void dc_fill_group_free(struct dc_fill_group *group);
 
-/* --- Looking without writing --- */
-
+/* A running inspection of a source. See dc_probe_start(). */
 struct dc_probe;
 
+/* The callback of a probe. It runs on the thread of the event loop. */
 struct dc_probe_events {
-    /* Exactly once. err DC_OK: info is set. DC_UNSUPPORTED: info is set, a fill would be refused. */
+    /*
+     * Required. Called exactly once, unless the probe is cancelled. `info` describes the source
+     * if `err->kind` is DC_OK, or if it is DC_UNSUPPORTED, which means that a fill would reject
+     * the source. Both pointers are valid only during the call.
+     */
     void (*done)(void *arg, const struct dc_source_info *info, const struct dc_err *err);
+
+    /* Passed to done() as its first argument. */
     void *arg;
 };
 
+/*
+ * The exported form of dc_probe_start(), for language bindings. The sizes are those of `*spec`
+ * and `*events` as the caller knows them (see decant/api.h).
+ */
 DC_API int dc_probe_start_sized(struct dc_loop *loop, const struct dc_source_spec *spec,
                                 size_t spec_size, const struct dc_probe_events *events,
                                 size_t events_size, struct dc_probe **ret, struct dc_err *err);
+
+/*
+ * Starts a probe, which reads enough of a source to report its format and size. `spec`, its
+ * strings and `events` are copied. Call this on the thread of `loop`.
+ *
+ * Returns 0 and stores the probe in `*ret`. The library frees the probe just before it calls
+ * done(). On failure, returns -1, sets `*err` as dc_fill_start() does, and never calls done().
+ * Errors of the source are reported to done().
+ */
 static inline int dc_probe_start(struct dc_loop *loop, const struct dc_source_spec *spec,
                                  const struct dc_probe_events *events, struct dc_probe **ret,
                                  struct dc_err *err)
@@ -177,6 +355,10 @@ static inline int dc_probe_start(struct dc_loop *loop, const struct dc_source_sp
     return dc_probe_start_sized(loop, spec, sizeof *spec, events, sizeof *events, ret, err);
 }
 
-DC_API void dc_probe_cancel(struct dc_probe *probe); /* no callback any more */
+/*
+ * Stops and frees a probe without calling its done() callback. Call this on the thread of the
+ * probe's loop, and only before done() has been called.
+ */
+DC_API void dc_probe_cancel(struct dc_probe *probe);
 
 DC_API_END

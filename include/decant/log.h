@@ -1,18 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-/* decant/log.h - one logging call, with fields: level=info room=fill msg="..." key=value */
+/*
+ * decant/log.h - structured logging, in the form level=info room=fill msg="..." key=value.
+ *
+ * `room` is the name of the component that logs. This header is internal and is not installed.
+ */
 #pragma once
 #include "decant/err.h"
 #include "decant/logging.h"
 
-/* A field of a log line. Values are quoted and escaped when they need to be. */
+/* A key and value in a log line. The value is quoted and escaped if necessary. */
 struct dc_field {
-    const char *key;   /* a plain word; NULL ends a list */
-    const char *value; /* NULL is written as "-"; never a secret: nothing is redacted */
+    const char *key;   /* A single word. NULL terminates a list of fields. */
+    const char *value; /* NULL is logged as "-". Never pass a secret: nothing is redacted. */
 };
 
 /*
- * Write one line to standard error, or where dc_log_to() says: time, level, room, msg, fields.
- * Whole lines: one write(2) each, cut at 4 KiB. Any thread.
+ * Logs one line to standard error, or to the writer set by dc_log_to(). Each line is truncated
+ * to 4 KiB and written with a single write(2). Can be called from any thread.
  *
  *     dc_log(DC_LOG_INFO, "fill", "volume filled", {"fill", id}, {"bytes", n});
  */
@@ -22,7 +26,7 @@ struct dc_field {
 void dc_log_fields(enum dc_log_level level, const char *room, const char *msg,
                    const struct dc_field *fields);
 
-/* A debug line, printf style. Free when the threshold is above DEBUG. */
+/* Logs a printf-style debug message. The arguments are evaluated only at debug level. */
 #define dc_debug(room, ...)                     \
     do {                                        \
         if (dc_log_threshold() <= DC_LOG_DEBUG) \
@@ -31,6 +35,9 @@ void dc_log_fields(enum dc_log_level level, const char *room, const char *msg,
 void dc_debug_line(const char *room, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Log a failure with its kind and place, once, by whoever owns the job, RPC or reconcile. */
+/*
+ * Logs an error with its kind and source location. Only the owner of the job, RPC or
+ * reconciliation calls this, so that each error is logged once.
+ */
 void dc_log_err(enum dc_log_level level, const char *room, const char *msg,
                 const struct dc_err *err, const struct dc_field *fields);

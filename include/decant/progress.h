@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* decant/progress.h - where a fill stands. */
+/* decant/progress.h - the progress that a fill reports to its callbacks. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
 
+/* The phase of a fill. Later versions may add phases; treat those as "still running". */
 enum dc_fill_state {
     DC_FILL_OPENING,
     DC_FILL_WRITING,
@@ -12,42 +13,85 @@ enum dc_fill_state {
     DC_FILL_ENDED,
 };
 
+/* The resource that a stalled fill is waiting for. */
 enum dc_fill_wait {
-    DC_WAIT_SOURCE,
-    DC_WAIT_TARGET, /* it has completed no write or flush for seconds */
-    DC_WAIT_MEMORY, /* of an agent, which other fills hold */
+    DC_WAIT_SOURCE, /* The source is not delivering data. */
+    DC_WAIT_TARGET, /* The target has completed no write or flush for several seconds. */
+    DC_WAIT_MEMORY, /* Other fills are using the agent's buffer memory. */
 };
 
 /*
- * A copy of where a fill stands. Bytes; only durable is progress that survives a crash. It falls back
- * where the source has to be read anew, which counts as one of the retries.
+ * A snapshot of a fill's progress. Only the `durable` bytes survive a crash. The counts drop if
+ * the source has to be read again from the start, which counts as a retry.
  */
 struct dc_fill_progress {
     enum dc_fill_state state;
-    uint64_t total;       /* of the source as served; 0: not known */
-    uint64_t image;       /* virtual size; 0: not known before the end */
-    uint64_t pulled;      /* of the source as served */
-    uint64_t written;     /* of the volume, completed */
-    uint64_t durable;     /* of the volume, flushed */
-    uint64_t zero;        /* part of written that was zeroed, tail included */
-    uint64_t resumed;     /* part of durable that an earlier run has left */
-    uint64_t verified;    /* of the volume, read back */
-    uint32_t retries;     /* of the download */
-    unsigned connections; /* that read the source now */
-    bool restarted;       /* a journal was there, and the source is not the one of then */
-    bool resumable;       /* once ENDED: a journal says how far it came */
-    bool touched;         /* the target may no longer hold what it held */
-    const char *engine; /* that writes: "uring", "threads", "archive"; static; NULL: none yet */
-    char format[16];    /* of the source; "": not known */
-    char shared_with[65]; /* id of the fill whose download this one uses; "": its own        */
-    char digest[160]; /* "sha256:HEX" of the bytes as served, once ENDED well; "": not asked */
-    char validator[256]; /* of the source */
-    char note[320];      /* what of the source was left out, for people; "": nothing */
-    char waits[256];     /* what the fill waits for, once that takes seconds; "": nothing */
-    uint64_t files,
-        files_done; /* of DC_SOURCE_FILES: all, and those that are written; else 0 */
-    enum dc_fill_wait waits_for; /* the kind of `waits` */
-    uint64_t files_unverified;   /* part of files_done for which the source has no checksum */
-    /* Of what the target holds, once ENDED well; "": not asked. Zeros at its end do not count. */
+    uint64_t total;    /* The size of the source before decompression, or 0 if unknown. */
+    uint64_t image;    /* The virtual size of the image, or 0 while it is unknown. */
+    uint64_t pulled;   /* Bytes read from the source, before decompression. */
+    uint64_t written;  /* Bytes of the target whose writes have completed. */
+    uint64_t durable;  /* Bytes of the target that are flushed to stable storage. */
+    uint64_t zero;     /* The part of `written` that was zeroed, inside or after the image. */
+    uint64_t resumed;  /* The part of `durable` that an earlier run wrote. */
+    uint64_t verified; /* Bytes of the target that have been read back. */
+
+    /* How often the download has been retried. */
+    uint32_t retries;
+
+    /* The number of connections that are currently reading the source. */
+    unsigned connections;
+
+    /* The fill found a journal, but started over because the source has changed. */
+    bool restarted;
+
+    /* A journal records the progress, so another fill can resume. Valid in DC_FILL_ENDED. */
+    bool resumable;
+
+    /* The previous contents of the target may have been modified. */
+    bool touched;
+
+    /*
+     * The write mechanism, as a static string: "uring", "threads" or "archive". NULL until one
+     * has been chosen.
+     */
+    const char *engine;
+
+    /* The format of the source, or "" if unknown. */
+    char format[16];
+
+    /* The ID of the fill whose download this fill shares, or "" if it downloads by itself. */
+    char shared_with[65];
+
+    /*
+     * The checksum of the source before decompression, as "sha256:HEX". Set on success if the
+     * spec has a `checksum`, and "" otherwise.
+     */
+    char digest[160];
+
+    /* Identifies the version of the source, for example by its ETag or Last-Modified date. */
+    char validator[256];
+
+    /* A message for people about parts of the source that were skipped, or "". */
+    char note[320];
+
+    /* A message that explains a stall of several seconds, or "" if the fill is not stalled. */
+    char waits[256];
+
+    /* The number of files in a DC_SOURCE_FILES source. 0 for other sources. */
+    uint64_t files;
+
+    /* The number of files of a DC_SOURCE_FILES source that have been written. */
+    uint64_t files_done;
+
+    /* The cause of the stall that `waits` describes. */
+    enum dc_fill_wait waits_for;
+
+    /* The number of written files for which the source provides no checksum. */
+    uint64_t files_unverified;
+
+    /*
+     * A checksum of the target's contents, excluding trailing zeros. Set on success if the spec
+     * has `sums_content`, and "" otherwise.
+     */
     char content_sum[48];
 };

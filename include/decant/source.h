@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* decant/source.h - where an image comes from, as plain data. */
+/*
+ * decant/source.h - describes the source of a fill, and the result of probing a source.
+ *
+ * Items marked "Reserved" are used inside Decant, and are declared here only because they are
+ * part of the ABI. Do not use reserved kinds, and leave reserved members NULL.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -8,21 +13,54 @@
 
 DC_API_BEGIN
 
+/* The type of a source, which determines the members of struct dc_source_spec that apply. */
 enum dc_source_kind {
-    DC_SOURCE_HTTP,     /* http:// or https://                                */
-    DC_SOURCE_FILE,     /* a path                                             */
-    DC_SOURCE_STREAM,   /* an open file descriptor: a pipe, standard input    */
-    DC_SOURCE_BLANK,    /* so many zeros                                      */
-    DC_SOURCE_INLET,    /* what others put into a push source (not of libdecant's API yet) */
-    DC_SOURCE_VOLUME,   /* a device or file, its bytes taken as they are (not of the API yet) */
-    DC_SOURCE_REMOTE,   /* the same through a push source (not of the API yet) */
-    DC_SOURCE_REGISTRY, /* docker://HOST/NAME:TAG: the disk in a container image */
-    DC_SOURCE_IMAGE_FILE,    /* oci-archive:PATH: the same, of an image in a tar file */
-    DC_SOURCE_MOUNTED_IMAGE, /* docker://...: the same, unpacked below fd (not of the API yet) */
-    DC_SOURCE_NBD, /* nbd://HOST/EXPORT, nbds:// with TLS, nbd+unix:///EXPORT?socket=PATH */
+    /* An http:// or https:// URL. */
+    DC_SOURCE_HTTP,
+
+    /* A local file, whose path is in `url`. */
+    DC_SOURCE_FILE,
+
+    /* The open file descriptor `fd`, such as a pipe or standard input. */
+    DC_SOURCE_STREAM,
+
+    /* An empty disk that consists of `blank_bytes` zeros. */
+    DC_SOURCE_BLANK,
+
+    /* Reserved. An upload, whose data arrives through `inlet`. */
+    DC_SOURCE_INLET,
+
+    /* Reserved. A block device or file at the path `url`, copied without format detection. */
+    DC_SOURCE_VOLUME,
+
+    /* Reserved. A volume on another node, whose raw data arrives through `inlet`. */
+    DC_SOURCE_REMOTE,
+
+    /* The disk in a container image in a registry: docker://HOST/NAME:TAG. */
+    DC_SOURCE_REGISTRY,
+
+    /* The disk in a container image that is stored as a tar file: oci-archive:PATH. */
+    DC_SOURCE_IMAGE_FILE,
+
+    /* Reserved. The disk in a container image that is unpacked in the directory `fd`. */
+    DC_SOURCE_MOUNTED_IMAGE,
+
     /*
-     * A tree of files, for DC_TARGET_DIRECTORY: a folder in a bucket (s3://BUCKET/FOLDER/, gs://BUCKET/FOLDER/), a repository of a
-     * Hugging Face hub (hf://[datasets/]OWNER/NAME[@REVISION], with the token as password), or an OCI artifact (docker://...).
+     * An NBD export: nbd://HOST/EXPORT, nbds://HOST/EXPORT for TLS, or
+     * nbd+unix:///EXPORT?socket=PATH.
+     */
+    DC_SOURCE_NBD,
+
+    /*
+     * A tree of files, which requires DC_TARGET_DIRECTORY. `url` is one of:
+     *
+     *    s3://BUCKET/PREFIX/, gs://BUCKET/PREFIX/   the objects under a prefix
+     *    hf://[datasets/]OWNER/NAME[@REVISION]      a Hugging Face repository
+     *    docker://HOST/NAME:TAG                     an OCI artifact
+     *
+     * The files and a journal stay in the target's subdirectory .decant-files until all are
+     * verified, and a later fill resumes from there. Existing files are never replaced: a name
+     * conflict fails with DC_EXISTS.
      */
     DC_SOURCE_FILES,
 };
@@ -30,108 +68,220 @@ enum dc_source_kind {
 struct dc_push_source;
 struct dc_temporary_login;
 
-/* All strings are borrowed by the call that takes the spec, and copied by it. */
+/*
+ * Describes a source. Initialise the struct to zero, which selects the defaults. Functions that
+ * take a spec copy its strings and lists.
+ */
 struct dc_source_spec {
     enum dc_source_kind kind;
-    const char *url;      /* HTTP, REGISTRY: the URL; FILE, VOLUME: the path; else for texts */
-    int fd;               /* STREAM, MOUNTED_IMAGE: borrowed until the fill is done */
-    uint64_t blank_bytes; /* BLANK: how many                                        */
-    struct dc_push_source *inlet; /* INLET, REMOTE: borrowed until the fill is done         */
-    const char *user, *password;  /* HTTP basic authentication; NULL: none. Never logged    */
-    const char *const *headers;   /* HTTP: whole lines, NULL-terminated; NULL. Never logged */
-    const char *ca_pem;           /* HTTPS: PEM text; NULL: the system's                    */
-    bool insecure;                /* HTTPS: do not verify the server                        */
-    uint64_t bytes_per_s;         /* of a server: no faster, all connections; 0: no limit */
+
     /*
-     * HTTP: blocks "10.0.0.0/8", "fd00::/8" or single addresses, NULL-terminated lists. Each
-     * address that a name resolves to is held against them, on each hop and for each connection:
-     * one that is in deny and not in allow is refused; NULL, NULL: all are allowed.
+     * The URL or path of the source. For a kind that has neither, a name for use in messages.
      */
-    const char *const *allow, *const *deny;
+    const char *url;
+
     /*
-     * Where the source is a tar, OVA or zip of which a disk is taken: the file to take; NULL: there is one.
-     * REGISTRY, IMAGE_FILE: it is in the url instead.
+     * The file descriptor of a DC_SOURCE_STREAM. The caller owns it, and must keep it open
+     * until the fill has ended.
+     */
+    int fd;
+
+    /* The size of a DC_SOURCE_BLANK. */
+    uint64_t blank_bytes;
+
+    /* Reserved. Delivers the data of an upload or a remote volume. Must outlive the fill. */
+    struct dc_push_source *inlet;
+
+    /* The user name for HTTP basic authentication, or NULL. Never logged. */
+    const char *user;
+
+    /* The password for `user`, or a Hugging Face token, or NULL. Never logged. */
+    const char *password;
+
+    /* A NULL-terminated list of extra HTTP headers as "Name: value", or NULL. Never logged. */
+    const char *const *headers;
+
+    /* The CA certificates to trust, in PEM format. NULL selects those of the system. */
+    const char *ca_pem;
+
+    /* Do not verify the server's TLS certificate. */
+    bool insecure;
+
+    /* The download rate limit for all connections together. 0 means no limit. */
+    uint64_t bytes_per_s;
+
+    /* A NULL-terminated list of networks or addresses that are exempt from `deny`, or NULL. */
+    const char *const *allow;
+
+    /*
+     * A NULL-terminated list of networks ("10.0.0.0/8", "fd00::/8") or addresses to which HTTP
+     * connections are refused. Every resolved address is checked, for each connection and
+     * redirect. NULL allows all addresses.
+     */
+    const char *const *deny;
+
+    /*
+     * The name of the disk image to extract from a tar, OVA or zip file. May be NULL if there
+     * is only one. For container images, the name is part of `url` instead.
      */
     const char *disk;
+
     /*
-     * "none", "gzip" or "zstd": the source is the backup of a volume, in this compression. What is in it is
-     * the raw disk, whatever it looks like; for a directory, a tar whose attributes are trusted as those
-     * of a volume are. NULL: all is recognised by its magic.
+     * Declares that the source is a volume backup with this compression: "none", "gzip" or
+     * "zstd". The content is then written as a raw disk, without format detection. For a target
+     * directory, it is a tar archive whose file attributes are trusted. If NULL, compression
+     * and format are detected from the content.
      */
     const char *compression;
+
     /*
-     * HTTP, REGISTRY: as the variables of these names; NULL or "": not given. With one of the first two the environment
-     * is not read; no_proxy alone adds to it. Never logged.
+     * Proxy settings, with the syntax of the environment variables of the same names. NULL and
+     * "" mean unset. If either proxy is set, the environment is ignored; `no_proxy` alone
+     * extends the list in the environment. Never logged.
      */
     const char *http_proxy, *https_proxy, *no_proxy;
-    /* PEM text that is trusted beside ca_pem or the system's, for proxies and for servers; NULL or "": none. */
-    const char *proxy_ca_pem;
+
     /*
-     * HTTP, FILE, STREAM: the source is a backup that was encrypted with one of these age identities, one a line; anything else
-     * is refused. A checksum is that of the encrypted file, or index. NULL: it is not encrypted. Never logged.
+     * Additional CA certificates in PEM format, trusted for both proxies and servers. May be
+     * NULL or "".
+     */
+    const char *proxy_ca_pem;
+
+    /*
+     * The age identities (private keys), one per line, for an encrypted backup that is read
+     * over HTTP or from a file or stream. A source that is not encrypted for one of them is
+     * rejected. A checksum refers to the encrypted file or index. NULL if the source is not
+     * encrypted. Never logged.
      */
     const char *key;
+
     /*
-     * FILES and archives: patterns for fnmatch(3), NULL-terminated; NULL: none. '*' matches '/' too, and "FOLDER/" all below it. A file is taken
-     * if it matches one of include, or there is none, and none of exclude. A pattern that matches no file is DC_NOT_FOUND.
+     * A NULL-terminated list of fnmatch(3) patterns that select files from an archive or a
+     * DC_SOURCE_FILES source. NULL selects all files. '*' also matches '/', and "DIR/" matches
+     * everything in that directory. A pattern that matches no file causes DC_NOT_FOUND.
      */
-    const char *const *include, *const *exclude;
-    const char *endpoint; /* FILES, hf://: the hub; NULL: https://huggingface.co */
-    const char *
-        layout; /* FILES, hf://: "hub-cache" for the folders of its clients' cache; NULL: plain */
-    /* Of a bucket: what replaces the login above; NULL: nothing. Borrowed until the fill is done (not of the API yet). */
-    struct dc_temporary_login *login;
+    const char *const *include;
+
+    /* Patterns of files to skip even if they match `include`, in the same form. May be NULL. */
+    const char *const *exclude;
+
+    /* The server for hf:// URLs. The default is https://huggingface.co. */
+    const char *endpoint;
+
     /*
-     * FILES, for a probe: layers that are tar archives are downloaded to count their files, if together they have at most so many
-     * bytes as served. After 2 minutes the probe ends without the count. 0: they are not read.
+     * For hf:// URLs, "hub-cache" arranges the files like the cache of Hugging Face clients.
+     * NULL keeps the layout of the repository.
+     */
+    const char *layout;
+
+    /*
+     * Reserved. Temporary credentials for a bucket, which replace `user` and `password`. Must
+     * outlive the fill.
+     */
+    struct dc_temporary_login *login;
+
+    /*
+     * Lets a probe of an OCI artifact download its tar layers to count their files, if their
+     * total size is at most this. After 2 minutes, the probe ends without the count. If 0,
+     * layers are not downloaded.
      */
     uint64_t probe_bytes;
-    /* Whom the engine asks for memory; NULL: nobody. Borrowed, and not of the API. */
+
+    /* Reserved. The memory budget that the fill draws from. Must outlive the fill. */
     struct dc_memory_account *memory;
-    /* In a pod: a host without dots is first a Service of this namespace; NULL: of none. */
-    const char *service_namespace;
+
     /*
-     * HTTP: read the source with one plain GET, without ranges, conditional headers or extra
-     * connections. For links that can be used only once.
+     * If set, a host name without dots is first resolved as a Kubernetes Service in this
+     * namespace.
+     */
+    const char *service_namespace;
+
+    /*
+     * Read an HTTP source with one plain GET, without ranges, conditional headers or extra
+     * connections. Use this for links that work only once.
      */
     bool single_request;
-    /* HTTP, REGISTRY: how long a server may send nothing, in seconds; 0: the default. */
+
+    /* How many seconds an HTTP server or registry may send nothing. 0 selects the default. */
     uint32_t stall_timeout_s;
 };
 
-/* What the header of an image says of itself; all 0 and "" where the format has no header. */
+/* Information from a disk image's header. All members are 0 or "" if there is no header. */
 struct dc_image_info {
-    uint32_t version; /* of the format: qcow2 has 2 and 3                            */
+    /* The version of the format, such as 2 or 3 for qcow2. */
+    uint32_t version;
+
+    /* The size of the image's allocation unit. */
     uint32_t cluster_bytes;
-    uint32_t snapshots;     /* internal ones: ignored, the image is its present state      */
-    char compression[8];    /* of compressed clusters, if it has any: "zlib", "zstd"       */
-    char backing_file[128]; /* as it stands there, cut when longer; "": none               */
-    char data_file[128];    /* where the data is, if it is not in the image; "": it is     */
+
+    /* The number of internal snapshots. A fill ignores them and writes the current state. */
+    uint32_t snapshots;
+
+    /* The algorithm for compressed clusters, if there are any: "zlib" or "zstd". */
+    char compression[8];
+
+    /* The name of the backing file, possibly truncated, or "" if there is none. */
+    char backing_file[128];
+
+    /* The name of the external data file, or "" if the data is in the image itself. */
+    char data_file[128];
+
+    /* The image uses the encryption of its format. */
     bool encrypted;
-    char
-        variant[24]; /* of formats with several: "dynamic", "fixed", ...; "": it has one      */
+
+    /* The subformat, such as "dynamic" or "fixed", or "" if the format has only one. */
+    char variant[24];
 };
 
-/* What a look at the head of a source tells. */
+/* The result of a probe. See dc_probe_start(). */
 struct dc_source_info {
-    char format[16];        /* "raw", "qcow2", "gzip", ...: by its magic, not by its name  */
-    uint64_t served_bytes;  /* 0: not known                                                */
-    uint64_t virtual_bytes; /* what a volume must hold; 0: not known                       */
-    char validator[256];    /* Last-Modified, or a strong ETag, as sent; "": none          */
-    bool seekable;          /* answers ranges, of a file that can be told from a newer one */
-    /* A look: what compressed bytes hold, behind the last layer; "": not compressed, not seen */
+    /* The outermost format, such as "raw", "qcow2" or "gzip", detected from the content. */
+    char format[16];
+
+    /* The size of the source before decompression, or 0 if unknown. */
+    uint64_t served_bytes;
+
+    /* The size that a volume needs in order to hold the image, or 0 if unknown. */
+    uint64_t virtual_bytes;
+
+    /* The Last-Modified date or strong ETag as the server sent it, or "" if there is none. */
+    char validator[256];
+
+    /* The source supports range requests, and a change between requests can be detected. */
+    bool seekable;
+
+    /*
+     * The format inside all layers of compression. "" if the source is not compressed, or if
+     * the probe did not read that far.
+     */
     char inner[16];
-    struct dc_image_info image; /* of the image itself, once unpacked                      */
-    char disk
-        [256]; /* the file that was taken out of a tar, OVA or zip; "": the source is no such */
-    /* REGISTRY: labels for claims with this disk, "KEY=VALUE\n" each, as its image has them */
+
+    /* The header of the disk image, after decompression. */
+    struct dc_image_info image;
+
+    /* The name of the disk image inside a tar, OVA or zip file. "" for other sources. */
+    char disk[256];
+
+    /* The PVC labels that a container image specifies for its disk, as "KEY=VALUE" lines. */
     char labels[1024];
-    /* A look at an object of an S3 store: "sha256:HEX" of it as served, if the store knows; "": not known */
+
+    /* The checksum of an S3 object as "sha256:HEX", or "" if the store reports none. */
     char digest[160];
-    uint64_t files; /* FILES: how many; the sizes above are those of all of them together */
-    /* FILES, where archives were read: the most that a fill takes of a file system at one time; else 0 */
+
+    /*
+     * The number of files in a DC_SOURCE_FILES source. `served_bytes` and `virtual_bytes` are
+     * then totals for all files.
+     */
+    uint64_t files;
+
+    /*
+     * The peak file system usage of a fill of a DC_SOURCE_FILES source. 0 unless the probe read
+     * the source's archives (see `probe_bytes`).
+     */
     uint64_t room_bytes;
-    uint64_t folders; /* FILES, without archives: how many hold the files */
+
+    /* The number of directories in a DC_SOURCE_FILES source that contains no archives. */
+    uint64_t folders;
 };
 
 DC_API_END

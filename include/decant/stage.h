@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * decant/stage.h - one step of a pipeline: source, decoder, format or filter.
- *
- * The sink's side pulls: it gives an aligned buffer, each stage asks the one above it, and
- * the bytes land in the borrowed buffer. No free buffer, no pull: back-pressure costs no code.
+ * decant/stage.h - the interface of a pipeline stage: a source, decoder, image format or
+ * filter.
  *
  *     source -> [decode] -> [format] -> [filter ...] -> (driver/engine/fill) -> sink
  *
- * A pipeline and its stages belong to one thread at a time; what threads a stage has of its own
- * nobody sees.
+ * Data is pulled from the sink's end. The fill passes one of the sink's aligned buffers to the
+ * last stage, and each stage pulls from its upstream stage. Nothing is pulled while no buffer
+ * is free, which provides back-pressure.
  *
- * Kept buffers. A caller may let the stage keep the borrowed buffer (span->keep): the stage then
- * answers WAIT with span->buf NULL and fills the buffer in its own time: a receiver while the
- * network brings bytes, a decoder or digest in a thread. Kept buffers are filled in the order in
- * which they came, each to its cap unless the stage's bytes end, and come back in that order: a
- * SPAN answer puts the oldest one into the place of the buffer borrowed with that pull, which is then
- * the stage's (kept in its turn, or the very one that is returned). A caller that has begun to
- * let buffers be kept goes on so until END or a seek.
+ * If the caller sets `span->keep`, the stage may keep the buffer and fill it asynchronously, as
+ * data arrives from the network or from a worker thread. It then returns DC_PULL_WAIT with
+ * `span->buf` set to NULL. Kept buffers are filled to capacity, unless the data ends, and are
+ * returned in the order in which they were received. With DC_PULL_SPAN, the stage swaps the
+ * oldest kept buffer for the buffer passed to that call; the two may be the same. A caller that
+ * has set `keep` must go on setting it until DC_PULL_END or a seek.
+ *
+ * Only one thread may use a pipeline at a time. A stage's worker threads are invisible to the
+ * caller. This header is internal and is not installed.
  */
 #pragma once
 #include <stdbool.h>
@@ -27,79 +28,102 @@
 
 enum dc_span_kind { DC_SPAN_DATA, DC_SPAN_ZERO };
 
-/* What flows through the engine: a run of bytes of the volume, with or without content. */
+/* A range of the volume that holds either data or zeros. Stages pass spans to each other. */
 struct dc_span {
     enum dc_span_kind kind;
-    uint64_t off;     /* bytes from the start of the volume                             */
-    uint64_t len;     /* bytes, > 0; DATA: <= cap; ZERO: may be longer than cap, of a
-                     source only with whole_holes                                   */
-    void *buf;        /* the caller's; len bytes if DATA. NULL after WAIT: kept   */
-    size_t cap;       /* bytes at buf, > 0; goes with buf when a kept one comes back    */
-    bool keep;        /* set by the caller: the stage may keep buf. All that one caller
-                     lets be kept are of one pool, equal in size (cap may be less)  */
-    bool whole_holes; /* set by the caller: a source may answer with a hole in one piece,
-                         a multiple of 4 KiB, however long it is                     */
+    uint64_t off; /* The offset in bytes from the start of the volume. */
+    /*
+     * The length in bytes, never 0. A data span is at most `cap` long. A zero span may be
+     * longer, but a source returns such a span only if `whole_holes` is set.
+     */
+    uint64_t len;
+    void *buf;  /* The caller's buffer. NULL after DC_PULL_WAIT if the stage kept it. */
+    size_t cap; /* The capacity of `buf`, never 0. Updated when a kept buffer is swapped in. */
+    /*
+     * Set by the caller to let the stage keep `buf`. All such buffers must come from one pool
+     * and have the same size, although `cap` may be smaller.
+     */
+    bool keep;
+    /*
+     * Set by the caller to let a source return a hole of any length as one span, in multiples
+     * of 4 KiB.
+     */
+    bool whole_holes;
 };
 
 enum dc_pull {
-    DC_PULL_SPAN, /* *span is filled */
-    DC_PULL_WAIT, /* nothing yet: the stage's waker runs when there may be more */
-    /* No more, ever. All buffers are the caller's again; span->buf is the one of this pull. */
+    DC_PULL_SPAN, /* `*span` holds the next span. */
+    DC_PULL_WAIT, /* No data is ready. The stage calls its waker when there may be more. */
+    /*
+     * The data has ended. The caller owns all buffers again, and `span->buf` is the one that it
+     * passed to this call.
+     */
     DC_PULL_END,
-    DC_PULL_FAIL, /* *err says why; only close() may follow, buffers are as after END */
+    /*
+     * The stage failed and set `*err`. The caller owns all buffers again, and may only close
+     * the stage.
+     */
+    DC_PULL_FAIL,
 };
 
 struct dc_stage;
 
 struct dc_stage_ops {
-    const char *name; /* "http", "raw", "zero-detect": appears in errors and metrics */
+    const char *name; /* The stage's name in errors and metrics, such as "http" or "raw". */
+
     /*
-     * Required. Spans do not overlap and leave no gap in the end. They come in rising order of
-     * off, but for a format with `scattered`. Never blocks.
+     * Required. Produces the next span without blocking. Spans never overlap, and together
+     * cover the whole output. Their offsets ascend unless `scattered` is set.
      */
     enum dc_pull (*pull)(struct dc_stage *st, struct dc_span *span, struct dc_err *err);
+
     /*
-     * Optional; NULL: streaming only, the fill starts at 0 again. The next pulls answer from off
-     * on, in bytes of this stage's output, and END after len bytes (UINT64_MAX: all there are).
-     * Allowed before the first pull, after any, and after END. Kept buffers are the caller's
-     * again.
+     * Optional. Makes the following pulls return `len` bytes of this stage's output, starting
+     * at `off`. UINT64_MAX means all remaining bytes. Allowed at any point, even after
+     * DC_PULL_END. The caller gets all kept buffers back. Without seek(), an interrupted fill
+     * restarts at offset 0.
      */
     int (*seek)(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err *err);
-    /* Required. Frees st only; the pipeline closes st->up. Nobody writes into kept buffers any
-     * more once it has returned. */
+
+    /*
+     * Required. Frees this stage, but not `st->up`. Nothing writes to kept buffers after it
+     * returns.
+     */
     void (*close)(struct dc_stage *st);
-    bool scattered; /* spans come in any order of off */
+    bool scattered; /* The stage returns spans in any order of offsets. */
 };
 
-/* First member of every stage's own struct. */
+/* The state common to all stages. Each implementation embeds it as its first member. */
 struct dc_stage {
     const struct dc_stage_ops *ops;
-    struct dc_stage *up;         /* NULL for a source; owned by the pipeline               */
-    unsigned keeps;              /* caller's buffers that it may keep at once, with those that
-                                    it hands on to `up`; set when it is opened              */
-    enum dc_pull last;           /* answer of the latest pull                              */
-    uint64_t calls, data, zeros; /* kept by dc_stage_pull() alone; bytes                   */
+    struct dc_stage *up; /* The upstream stage, owned by the pipeline. NULL for a source. */
+    /*
+     * How many of the caller's buffers the stage may keep at once, including those that it
+     * passes upstream. Set when the stage is opened.
+     */
+    unsigned keeps;
+    enum dc_pull last; /* The result of the latest pull. */
+    /* The numbers of pulls, data bytes and zero bytes, maintained by dc_stage_pull(). */
+    uint64_t calls, data, zeros;
 };
 
 /*
- * Whom to tell that a stage which answered WAIT may have more. Stages keep a copy and call it
- * from the owning thread's loop, never from inside pull().
+ * A callback that signals that a stage may have data again after DC_PULL_WAIT. A stage copies
+ * the struct, and calls it from the owning thread's event loop, never from inside pull().
  */
 struct dc_waker {
     void (*wake)(void *arg);
     void *arg;
 };
 
-/*
- * The only caller of ops->pull: checks the contract on the way in and out, counts, and names
- * the failing stage in *err.
- */
+/* Calls the stage's pull() and checks its arguments and result. Also updates the counters. */
 enum dc_pull dc_stage_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err);
 
-/* Whether this stage and all above it can seek. */
+/* Returns whether this stage and all upstream stages can seek. */
 bool dc_stage_can_seek(const struct dc_stage *st);
-/* The only caller of ops->seek. DC_UNSUPPORTED when the stage has none. */
+
+/* Calls the stage's seek(). Fails with DC_UNSUPPORTED if the stage has none. */
 int dc_stage_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err *err);
 
-/* Close st and every stage above it, the source first. NULL is allowed. */
+/* Closes `st` and all upstream stages, starting with the source. `st` may be NULL. */
 void dc_stage_close(struct dc_stage *st);
