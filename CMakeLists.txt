@@ -35,7 +35,7 @@ add_compile_options(
     -Wimplicit-fallthrough -Wswitch-enum -fno-omit-frame-pointer
     $<$<BOOL:${DECANT_WERROR}>:-Werror>)
 add_link_options(LINKER:-z,relro,-z,now)
-add_compile_definitions(_GNU_SOURCE DECANT_VERSION="${PROJECT_VERSION}")
+add_compile_definitions(_GNU_SOURCE BUILDING_DECANT DECANT_VERSION="${PROJECT_VERSION}")
 if(DECANT_FUZZ)
     add_compile_options(-fsanitize=fuzzer-no-link)
 endif()

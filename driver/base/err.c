@@ -90,25 +90,44 @@ static int set_fields(struct dc_err *err, struct fields fields)
     return -1;
 }
 
-int dc_fail_at(struct dc_err *err, const char *at, enum dc_err_kind kind, int sys,
-               const char *fmt, ...)
+__attribute__((format(printf, 5, 0))) static void set_error(struct dc_err *err, const char *at,
+                                                            enum dc_err_kind kind, int sys,
+                                                            const char *fmt, va_list ap)
 {
-    va_list ap;
-
-    assert(err->kind == DC_OK && kind != DC_OK);
+    assert(kind != DC_OK);
     err->kind = kind;
     err->sys = sys;
     err->at = at;
     (void)set_fields(err, (struct fields){0});
 
-    va_start(ap, fmt);
     msg_format(err, fmt, ap);
-    va_end(ap);
     if (sys != 0) {
         char text[128];
         msg_add(err, ": ");
         msg_add(err, strerror_r(sys, text, sizeof text));
     }
+}
+
+int dc_fail_at(struct dc_err *err, const char *at, enum dc_err_kind kind, int sys,
+               const char *fmt, ...)
+{
+    va_list ap;
+
+    va_start(ap, fmt);
+    set_error(err, at, kind, sys, fmt, ap);
+    va_end(ap);
+    return -1;
+}
+
+int dc_fail_first_at(struct dc_err *err, const char *at, enum dc_err_kind kind, int sys,
+                     const char *fmt, ...)
+{
+    va_list ap;
+
+    assert(err->kind == DC_OK);
+    va_start(ap, fmt);
+    set_error(err, at, kind, sys, fmt, ap);
+    va_end(ap);
     return -1;
 }
 
@@ -117,7 +136,8 @@ int dc_wrap(struct dc_err *err, const char *fmt, ...)
     char old[sizeof err->msg];
     va_list ap;
 
-    assert(err->kind != DC_OK);
+    if (err->kind == DC_OK)
+        (void)dc_fail(err, DC_INTERNAL, 0, "unknown error");
     memcpy(old, err->msg, sizeof old);
     (void)set_fields(err, get_fields(err));
     va_start(ap, fmt);

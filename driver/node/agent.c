@@ -231,6 +231,7 @@ int dc_agent_start_sized(const struct dc_agent_config *config, size_t config_siz
 {
     struct dc_agent_config whole;
 
+    dc_err_clear(err);
     if (dc_widen_struct("dc_agent_config", config, config_size, sizeof whole, &whole, err) != 0)
         return -1;
     if (whole.confined_program)

@@ -76,7 +76,7 @@ struct dc_err {
  */
 #define dc_fail(err, kind, sys, ...) \
     dc_always_failed(                \
-        dc_fail_at((err), __FILE_NAME__ ":" DC_STR(__LINE__), (kind), (sys), __VA_ARGS__))
+        DC_FAIL_AT_((err), __FILE_NAME__ ":" DC_STR(__LINE__), (kind), (sys), __VA_ARGS__))
 
 /*
  * Implements dc_fail(): replaces the contents of `*err` and returns -1. `at` is not copied, so
@@ -84,6 +84,15 @@ struct dc_err {
  */
 DC_API int dc_fail_at(struct dc_err *err, const char *at, enum dc_err_kind kind, int sys,
                       const char *fmt, ...) __attribute__((format(printf, 5, 6), nonnull(1)));
+
+#ifdef BUILDING_DECANT
+/* Decant's own code must never overwrite an error, so this variant asserts there is none. */
+int dc_fail_first_at(struct dc_err *err, const char *at, enum dc_err_kind kind, int sys,
+                     const char *fmt, ...) __attribute__((format(printf, 5, 6), nonnull(1)));
+#define DC_FAIL_AT_ dc_fail_first_at
+#else
+#define DC_FAIL_AT_ dc_fail_at
+#endif
 
 /* Returns -1. This shows compilers and static analysers that dc_fail() is always -1. */
 static inline int dc_always_failed(int rc)

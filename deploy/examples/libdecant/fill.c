@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* What the callbacks tell main(); they run in dc_loop_step(), on the same thread. */
+/* The result of the fill. It needs no lock, because callbacks run inside dc_loop_step(). */
 struct outcome {
     bool ended;
     struct dc_err err;
@@ -34,7 +34,7 @@ static void show(void *arg, const struct dc_fill_progress *p)
                   p->pulled, p->total, p->durable);
 }
 
-/* The fill is over, and freed when this returns. */
+/* Records the result. The library frees the fill when this callback returns. */
 static void done(void *arg, const struct dc_fill_progress *p, const struct dc_err *err)
 {
     struct outcome *outcome = arg;
@@ -54,7 +54,7 @@ static int fill(const char *source, const char *target, struct dc_loop *loop,
                    .url = source},
         .target = DC_TARGET_FILE,
         .target_path = target,
-        .checksum = "sha256", /* computed; "sha256:HEX" is also compared */
+        .checksum = "sha256", /* Only compute it. "sha256:HEX" would also compare it. */
     };
     struct outcome outcome = {0};
     const struct dc_fill_events events = {.progress = show, .done = done, .arg = &outcome};
@@ -65,7 +65,7 @@ static int fill(const char *source, const char *target, struct dc_loop *loop,
         return -1;
     while (!outcome.ended) {
         if (asked_to_stop && !cancelled) {
-            dc_fill_cancel(job); /* done() comes once nothing is in flight */
+            dc_fill_cancel(job); /* Keep running the loop until done() is called. */
             cancelled = true;
         }
         if (dc_loop_step(loop, 200, err) != 0)

@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* The vendor's own work: here its CSI node service would be. It takes the signal that ends it. */
+/* A placeholder for the vendor's CSI node service. It runs until a signal arrives. */
 static void *serve_csi(void *arg)
 {
     const sigset_t *signals = arg;
@@ -23,7 +23,7 @@ static void *serve_csi(void *arg)
     return NULL;
 }
 
-/* Lines of the agent, each with its newline, in the vendor's own log. */
+/* Forwards a log line of the agent, which ends with a newline, to the vendor's log. */
 static void log_line(void *arg, enum dc_log_level level, const char *text, size_t len)
 {
     (void)arg, (void)level, (void)len;
@@ -37,8 +37,10 @@ static int run(const struct dc_agent_config *config, sigset_t *signals, struct d
     struct dc_agent *agent;
     pthread_t csi;
 
-    /* Brings back what a crash left, and detaches it through the plugin's socket: have that
-     * served by now, or soon. */
+    /*
+     * After a crash, the agent detaches leftover volumes through the plugin's CSI socket, so
+     * serve that socket soon. With `tls_dir`, retry this call until the certificate exists.
+     */
     if (dc_agent_start(config, &agent, err) != 0)
         return -1;
     if (pthread_create(&csi, NULL, serve_csi, signals) != 0)
@@ -46,11 +48,11 @@ static int run(const struct dc_agent_config *config, sigset_t *signals, struct d
     else
         (void)pthread_join(csi, NULL);
 
-    /* While the plugin's socket is still served: volumes are detached through it. */
+    /* Stop the agent before closing the CSI socket, which it needs to detach volumes. */
     if (!dc_agent_stop(agent)) {
         (void)fprintf(stderr, "vendor-plugin: volumes are left attached; the next start "
                               "detaches them\n");
-        _exit(1); /* a thread of the agent still waits: nothing may be freed under it */
+        _exit(1); /* An agent thread is still running, so skip all cleanup. */
     }
     return err->kind == DC_OK ? 0 : -1;
 }
@@ -75,7 +77,7 @@ int main(int argc, char **argv)
         .stop_ms = 20000,
     };
 
-    /* First of all: every thread inherits this, and serve_csi() alone takes them. */
+    /* Block the signals before any thread starts, so that only serve_csi() receives them. */
     (void)sigemptyset(&signals);
     (void)sigaddset(&signals, SIGTERM);
     (void)sigaddset(&signals, SIGINT);

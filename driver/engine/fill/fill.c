@@ -560,6 +560,7 @@ int dc_fill_start_sized(struct dc_loop *loop, const struct dc_fill_spec *spec, s
     struct dc_fill_spec whole;
     struct dc_fill_events ev;
 
+    dc_err_clear(err);
     if (widen_spec(spec, spec_size, source_size, &whole, err) != 0 ||
         dc_widen_struct("dc_fill_events", events, events_size, sizeof ev, &ev, err) != 0 ||
         fill_make(loop, &whole, &ev, &f, err) != 0)

@@ -254,6 +254,7 @@ int dc_probe_start_sized(struct dc_loop *loop, const struct dc_source_spec *spec
     struct dc_source_spec whole;
     struct dc_probe_events ev;
 
+    dc_err_clear(err);
     if (dc_widen_struct("dc_source_spec", spec, spec_size, sizeof whole, &whole, err) != 0 ||
         dc_widen_struct("dc_probe_events", events, events_size, sizeof ev, &ev, err) != 0)
         return -1;

@@ -34,6 +34,7 @@ int dc_fill_group_new(struct dc_fill_group **ret, struct dc_err *err)
 {
     struct dc_fill_group *g = calloc(1, sizeof *g);
 
+    dc_err_clear(err);
     if (!g)
         return dc_fail(err, DC_NO_MEMORY, 0, "group of fills");
     *ret = g;

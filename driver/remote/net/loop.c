@@ -89,6 +89,7 @@ int dc_loop_new(struct dc_loop **ret, struct dc_err *err)
 {
     DC_AUTO(loop_free_at) struct dc_loop *loop = calloc(1, sizeof *loop);
 
+    dc_err_clear(err);
     if (!loop)
         return dc_fail(err, DC_NO_MEMORY, 0, "event loop");
     pthread_mutex_init(&loop->lock, NULL);
@@ -180,8 +181,10 @@ int dc_loop_step(struct dc_loop *loop, int max_wait_ms, struct dc_err *err)
     loop->awake_ns = 0;
     int n = epoll_wait(loop->epfd, loop->batch, BATCH, wait_ms);
     loop->awake_ns = dc_clock_ns();
-    if (n < 0 && errno != EINTR)
+    if (n < 0 && errno != EINTR) {
+        dc_err_clear(err); /* Not on entry: a callback may have stored its own error there. */
         return dc_fail(err, DC_INTERNAL, errno, "epoll_wait");
+    }
 
     loop->batch_n = DC_MAX(n, 0);
     for (loop->batch_at = 0; loop->batch_at < loop->batch_n; loop->batch_at++) {
