@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* embed/embed.c - begin and end of the library in a program of somebody else's. */
+/* embed/embed.c - initialises and shuts down libdecant in a vendor's program. */
 #include "decant/decant.h"
 #include "embed/version.h"
 #include "rpc/rpc.h"

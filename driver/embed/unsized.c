@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * embed/unsized.c - what programs call that were compiled with the headers of 0.1, which tell no sizes.
+ * embed/unsized.c - entry points for programs built with version 0.1, which pass no struct
+ * sizes.
  *
- * The headers have inline functions of these names, so here the names are given to the linker alone.
+ * The current headers define inline functions with the same names, so these functions get their
+ * exported names through asm labels.
  */
 #include <stddef.h>
 
 #include "decant/agent.h"
 #include "decant/fill.h"
 
-/* The size of a struct that ended with this member. Each was a pointer, so that no padding followed. */
+/*
+ * The size that a struct had when `member` was its last. That member is always a pointer, so
+ * there was no trailing padding.
+ */
 #define UP_TO(type, member) (offsetof(struct type, member) + sizeof(void *))
 
 #define SOURCE_BYTES UP_TO(dc_source_spec, disk)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* embed/version.c - which versions can stand in for which. */
+/* embed/version.c - reports the library's version and checks its compatibility. */
 #include "embed/version.h"
 
 #include "decant/decant.h"

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* embed/version.h - which versions can stand in for which. */
+/* embed/version.h - compatibility between versions of the library. */
 #pragma once
 #include <stdbool.h>
 
 /*
- * Whether a program that was built for one version can run with another, both as DC_VERSION_OF()
- * makes them: deploy/docs/tasks/embedding.md, "Compatibility". A patch changes nothing that either
- * side could see; every other version only adds.
+ * Returns whether a program built for version `built_for` can run with library version
+ * `at_hand`. Both are encoded by DC_VERSION_OF(). Patch levels are ignored, and later versions
+ * only add to the API: see "Compatibility" in deploy/docs/tasks/embedding.md.
  */
 bool dc_version_fits(unsigned built_for, unsigned at_hand);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/backup_source.c - asks for the backup of a claim, and makes an Import of the answer. */
+/*
+ * agents/backup_source.c - builds the FindBackup request for a PVC, and converts the response
+ * into an Import spec.
+ */
 #include "agents/backup_source.h"
 
 #include <string.h>
@@ -46,9 +49,12 @@ const json_t *dc_backup_waiting_claims(struct dc_view *v, const char *ns, const 
     return dc_view_hold(v, all);
 }
 
-/* --- The lineage --- */
+/* --- Lineage: the backup that a PVC was restored from --- */
 
-/* A new object. NULL: the temporary PVC has none. */
+/*
+ * Parses the temporary PVC's source annotation into a new object. Returns NULL if it is missing
+ * or invalid.
+ */
 static json_t *parse_source(const json_t *hidden)
 {
     const char *text = dc_json_annotation(hidden, DC_NOTE_SOURCE);
@@ -74,7 +80,10 @@ static const json_t *find_hidden(struct dc_view *v, const json_t *claim)
                        dc_hidden_claim_name(dc_uid(claim), name));
 }
 
-/* Users can edit the annotation on their PVC, but not that on its PV. NULL: it has none. */
+/*
+ * Returns a PVC's lineage annotation, or NULL. The copy on the PV is preferred, because users
+ * can edit the one on their PVC.
+ */
 static const char *find_lineage(struct dc_view *v, const json_t *claim)
 {
     const char *volume = dc_json_str(claim, "spec.volumeName");
@@ -82,14 +91,17 @@ static const char *find_lineage(struct dc_view *v, const json_t *claim)
 
     if (!hidden && volume)
         return dc_json_annotation(dc_view_get(v, DC_KUBE_PV, NULL, volume), DC_NOTE_LINEAGE);
-    /* Between the deletion of the temporary PVC and the binding, only the PVC's copy is found. */
+    /*
+     * After the temporary PVC is deleted and until the PVC is bound, only the PVC's own
+     * annotation is available.
+     */
     if (!hidden)
         return dc_json_annotation(claim, DC_NOTE_LINEAGE);
     json_t *made = dc_backup_make_lineage(claim, hidden);
     return made ? json_string_value(dc_view_hold(v, made)) : NULL;
 }
 
-/* --- The request --- */
+/* --- Building the FindBackup request --- */
 
 static const char *get_volume(const json_t *claim, const json_t *spec)
 {
@@ -98,7 +110,11 @@ static const char *get_volume(const json_t *claim, const json_t *spec)
     return volume ? volume : dc_name(claim);
 }
 
-/* A PVC that gets a volume under another name is a copy, and is compared only with other copies. */
+/*
+ * Adds the backups that the schedule's other PVCs were restored from, so that the agent can
+ * choose a consistent one. A PVC that restores a volume under a different name is a copy, and
+ * is compared only with other copies.
+ */
 static void add_siblings(struct dc_view *v, const json_t *claim,
                          Decant__V1alpha1__FindBackupRequest *to)
 {
@@ -124,8 +140,9 @@ static void add_siblings(struct dc_view *v, const json_t *claim,
 }
 
 /*
- * The latest backup that was there when another claim of the workload chose; NULL: none has.
- * The lost cluster may still be storing.
+ * Returns the newest backup that existed when another PVC of the schedule made its choice, or
+ * NULL if none has chosen. This keeps the PVCs consistent if the original cluster is still
+ * storing backups.
  */
 static const char *find_limit(struct dc_view *v, const char *ns, const char *schedule)
 {
@@ -158,7 +175,7 @@ void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t
     ret->schedule = borrow(dc_json_str(spec, "backup.schedule"));
     ret->volume = borrow(get_volume(claim, spec));
     ret->chosen = borrow(dc_json_str(spec, "backup.name"));
-    /* An agent of an earlier release knows only up_to. */
+    /* Older agents ignore `chosen` and understand only `up_to`. */
     ret->up_to = ret->chosen[0] ? ret->chosen : borrow(find_limit(v, ns, ret->schedule));
     ret->as_of = dc_time_s(spec, "backup.asOf");
     ret->allows_none = dc_json_text_is(spec, "backup.ifNone", "Empty");
@@ -168,7 +185,7 @@ void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t
         add_siblings(v, claim, ret);
 }
 
-/* --- The choice --- */
+/* --- Reading the chosen backup --- */
 
 int dc_backup_take_choice(const Decant__V1alpha1__FindBackupResponse *found, json_t **ret,
                           struct dc_err *err)
@@ -197,7 +214,10 @@ bool dc_backup_is_block(const json_t *choice)
     return dc_json_text_is(dc_json_at(choice, "volume.claim"), "spec.volumeMode", "Block");
 }
 
-/* The manifests ask for what the driver had made of that, which it will do again. */
+/*
+ * Prefer the PVC's original request. The manifests contain the size as rounded up by the CSI
+ * driver, which would round it up again.
+ */
 uint64_t dc_backup_claim_bytes(const json_t *choice)
 {
     const json_t *claim = dc_json_at(choice, "volume.claim");

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * agents/backup_source.h - an Import with spec.backup, which each claim resolves for itself.
+ * agents/backup_source.h - resolves an Import with spec.backup to one specific backup.
  *
- *   an agent chooses a backup -> the hidden claim notes the ordinary Import of its volume
- *
- * A choice that the Import kept would give old data to a claim that is made months later.
+ * An agent chooses the backup. The choice is converted into an ordinary Import spec, and stored
+ * in an annotation of the temporary PVC. Each PVC chooses anew, because a choice stored in the
+ * Import would give stale data to a PVC that is created months later.
  */
 #pragma once
 
@@ -13,38 +13,54 @@
 
 struct dc_view;
 
-/* The member of a resolved spec with the name of its backup; "" for an empty volume. */
+/*
+ * The field of a resolved Import spec that holds the backup's name, or "" for an empty volume.
+ */
 #define DC_FROM_BACKUP "fromBackup"
 
-/* The claims of a namespace that wait for a backup of this schedule: an array of the view's. */
+/*
+ * Returns the unbound PVCs in `ns` that restore from this backup schedule. The view owns the
+ * array.
+ */
 const json_t *dc_backup_waiting_claims(struct dc_view *v, const char *ns, const char *schedule);
 
-#define DC_BACKUP_SIBLINGS 256 /* as many volumes as a backup can have */
+#define DC_BACKUP_SIBLINGS 256 /* The maximum number of volumes in a backup. */
 
 struct dc_backup_request {
     Decant__V1alpha1__FindBackupRequest message;
     char *siblings[DC_BACKUP_SIBLINGS];
 };
 
-/* All of the request but its mark. It borrows from the view. */
+/*
+ * Builds the FindBackup request for a PVC, except for its `mark` field. The request points to
+ * strings that the view owns.
+ */
 void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t *spec,
                             struct dc_backup_request *request);
 
-/* What a claim needs of an answer without an obstacle; a new object. DC_CORRUPT. */
+/*
+ * Extracts the chosen backup and the PVC's volume from a successful FindBackup response, as a
+ * new JSON object. Fails with DC_CORRUPT if the backup's manifests lack the volume.
+ */
 int dc_backup_take_choice(const Decant__V1alpha1__FindBackupResponse *found, json_t **ret,
                           struct dc_err *err);
-const char *dc_backup_name(const json_t *choice); /* "": there has never been one */
+/* Returns the name of the chosen backup, or "" if the schedule has never stored one. */
+const char *dc_backup_name(const json_t *choice);
 bool dc_backup_is_block(const json_t *choice);
-uint64_t dc_backup_claim_bytes(const json_t *choice); /* that its claim had asked for */
+/* Returns the size that the backed-up PVC requested. */
+uint64_t dc_backup_claim_bytes(const json_t *choice);
 
 /*
- * The size of the PV for a backup that needs more than the PVC requests. 0: the request applies,
- * because it is enough or because the namespace's quota allows no more.
+ * Returns the PV size for a backup that needs more space than the PVC requests. Returns 0 if
+ * the request is sufficient, or if the namespace's quota allows no more.
  */
 uint64_t dc_backup_volume_bytes(struct dc_view *v, const json_t *claim, const json_t *choice);
 
-/* The spec with which the volume is filled. NULL: out of memory. */
+/* Returns a new Import spec that restores the chosen backup, or NULL if out of memory. */
 json_t *dc_backup_resolve(const json_t *spec, const json_t *choice);
 
-/* DC_NOTE_LINEAGE for a PVC and its PV: a new string. NULL: the temporary PVC has no choice. */
+/*
+ * Returns a new string for the DC_NOTE_LINEAGE annotation, which records the backup that a PVC
+ * and its PV were restored from. Returns NULL if the temporary PVC records no chosen backup.
+ */
 json_t *dc_backup_make_lineage(const json_t *claim, const json_t *hidden);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/bundles.c - see bundles.h. */
+/* agents/bundles.c - finds the agents that vendors bundle with their CSI drivers. */
 #include "agents/bundles.h"
 
 #include <string.h>
@@ -62,7 +62,7 @@ size_t dc_count_all_agents(struct dc_view *view, bool ready)
     json_array_foreach (drivers, i, driver) {
         const char *bundle = dc_driver_bundle(driver);
 
-        /* Several drivers may name one bundle. */
+        /* Several drivers may reference the same bundle, so count it only for the first. */
         if (json_array_get(find_drivers(view, bundle), 0) == driver)
             n += dc_count_agents(view, bundle, DC_ANY_NODE, ready);
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/cache_claim.c - names, finds, builds and marks cache claims. */
+/* agents/cache_claim.c - names, finds, creates and annotates the PVCs of the image cache. */
 #include "agents/cache_claim.h"
 
 #include <inttypes.h>
@@ -54,7 +54,7 @@ const char *dc_source_namespace(const json_t *claim, const char *volumes_ns)
                : dc_json_label(claim, DC_LABEL_CLAIM_NS);
 }
 
-/* --- Keys --- */
+/* --- Cache keys --- */
 
 static bool hash_json(json_t *stolen, char ret[DC_CACHE_HASH_SIZE])
 {
@@ -70,8 +70,9 @@ static bool hash_json(json_t *stolen, char ret[DC_CACHE_HASH_SIZE])
 }
 
 /*
- * A probe reads only one of the files, and hubs and buckets may allow a login to list others that it cannot read. In a registry, one
- * permission covers manifest and layers.
+ * Returns whether the source's credentials might list files that they cannot read, as buckets
+ * and model hubs allow. A probe would not notice, because it reads only one file. In a
+ * registry, one permission covers both manifest and layers.
  */
 static bool may_list_without_reading(const json_t *source)
 {
@@ -91,7 +92,10 @@ static bool has_guarded_files(const json_t *spec)
     return dc_json_text_is(spec, "contentType", "files") && may_list_without_reading(spec);
 }
 
-/* A header that nobody sees may choose another file under the same URL. */
+/*
+ * Imports with secret headers never share a cache, because a header can select a different file
+ * at the same URL.
+ */
 bool dc_cache_is_shared(const json_t *source, const struct dc_opt_list *namespaces)
 {
     if (!dc_json_text_is(source, "kind", "Import") ||
@@ -106,7 +110,7 @@ bool dc_cache_is_shared(const json_t *source, const struct dc_opt_list *namespac
     return false;
 }
 
-/* Each team has its own names for its Secrets. */
+/* A shared cache ignores the names of Secrets, which differ between namespaces. */
 bool dc_cache_hash_source(const json_t *source, bool shared, char ret[DC_CACHE_HASH_SIZE])
 {
     if (!dc_json_at(source, "spec.cache"))
@@ -163,7 +167,10 @@ static bool copy_members(json_t *to, const json_t *from, const struct dc_opt_lis
     return true;
 }
 
-/* A claim with all that decides what a fill of the given one results in, but its size. */
+/*
+ * Builds a PVC with only those settings of `claim` that affect the populated volume, except for
+ * the size.
+ */
 static json_t *make_shape(const json_t *claim, const struct dc_copied_keys *copied)
 {
     static const struct dc_opt_list fields = {
@@ -186,14 +193,14 @@ static json_t *make_shape(const json_t *claim, const struct dc_copied_keys *copi
     return dc_steal(shape);
 }
 
-/* The parameters of a class change only with its UID. */
+/* StorageClass parameters are immutable, so hashing the UID covers them. */
 bool dc_cache_hash_shape(const json_t *claim, const json_t *class,
                          const struct dc_copied_keys *copied, char ret[DC_CACHE_HASH_SIZE])
 {
     return hash_json(json_pack("[so]", dc_uid(class), make_shape(claim, copied)), ret);
 }
 
-/* --- What there is --- */
+/* --- Inspecting cache PVCs --- */
 
 const json_t *dc_cache_claims(struct dc_view *view, const char *source)
 {
@@ -228,7 +235,10 @@ bool dc_cache_is_displaced(const json_t *claim)
     return reason && strcmp(reason, DC_PLAN_NO_ROOM) == 0;
 }
 
-/* A source that is as old as the claim proves that its namespace is. */
+/*
+ * If the source is at least as old as the cache PVC, its namespace cannot have been recreated
+ * since.
+ */
 enum dc_cache_owner dc_cache_owner_of(struct dc_view *view, const json_t *claim,
                                       const json_t *source)
 {
@@ -240,7 +250,10 @@ enum dc_cache_owner dc_cache_owner_of(struct dc_view *view, const json_t *claim,
     return dc_json_compare_creation(ns, claim) > 0 ? DC_OWNER_EARLIER : DC_OWNER_SAME;
 }
 
-/* The cache of volumes may be behind that of claims: what it shows of the time before the rebind is no loss. */
+/*
+ * The PV watch may lag behind the PVC watch. A PV that still references a PVC in the volumes
+ * namespace is therefore pending rather than lost.
+ */
 enum dc_cache_content dc_cache_content_of(struct dc_view *view, const json_t *claim,
                                           const json_t **ret_volume)
 {
@@ -269,7 +282,7 @@ bool dc_spare_is_promised(struct dc_view *view, const json_t *spare)
                                             DC_LABEL_SPARE, dc_uid(spare))) > 0;
 }
 
-/* --- Requests --- */
+/* --- Creating and annotating cache PVCs --- */
 
 static json_t *format_time(int64_t ms)
 {
@@ -314,7 +327,10 @@ bool dc_cache_name_copy(const json_t *cached, const json_t *volume, const json_t
     return true;
 }
 
-/* The selector, which no volume matches, keeps Kubernetes from binding the claim to one that is Available. */
+/*
+ * The PVC gets a selector that matches nothing, so that Kubernetes cannot bind it to an
+ * Available PV.
+ */
 void dc_cache_ask(struct dc_view *view, const struct dc_cache_wish *wish,
                   struct dc_outcome *out)
 {
@@ -374,7 +390,7 @@ static bool is_of_binding(const char *key)
     return false;
 }
 
-/* Those that are not of the life of this one claim. */
+/* Copies a cache PVC's annotations, except those about its own binding and usage. */
 static json_t *copy_lasting_notes(const json_t *cached)
 {
     json_t *notes = json_deep_copy(dc_json_at(cached, "metadata.annotations")), *value;
@@ -388,7 +404,9 @@ static json_t *copy_lasting_notes(const json_t *cached)
     return notes;
 }
 
-/* Spares are spread over the nodes like the replicas of a workload. */
+/*
+ * The placement annotation spreads the spare volumes across nodes, like a workload's replicas.
+ */
 void dc_spare_create(struct dc_view *view, const json_t *cached, const json_t *source,
                      unsigned number, struct dc_outcome *out)
 {

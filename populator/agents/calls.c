@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/calls.c - keeps the gRPC clients, and hands their answers to the loop's thread. */
+/*
+ * agents/calls.c - manages the gRPC clients, and passes responses to the event loop's thread.
+ */
 #include "agents/calls.h"
 
 #include <stdio.h>
@@ -14,25 +16,25 @@
 #define AGENT_TLS_NAME "decant-node"
 
 /*
- * gRPC keeps the last bytes of a connection in the clear, and those may be credentials. Its own timer closes an idle
- * connection only once in a channel's life, so a client without calls is freed.
+ * Idle clients are freed after this time, because gRPC keeps a connection's last bytes in
+ * plaintext and those may be credentials. gRPC's own idle timer fires only once per channel.
  */
 #define IDLE_MS 10000
-/* With more clients, one is freed as soon as it has no call: each takes about 100 KiB. */
+/* Above this number, idle clients are freed immediately. Each uses about 100 KiB. */
 #define KEPT_CLIENTS 64
-/* Of dc_agents_take_turn(): after the first few, 20 a second. */
+/* dc_agents_take_turn() allows a burst of 32 calls, and then 20 per second. */
 #define TURN_MS       50
 #define TURNS_AT_ONCE 32
 
 struct client {
-    struct dc_loop_timer idle; /* first member */
+    struct dc_loop_timer idle; /* Must be the first member. */
     struct dc_agents *agents;
-    uint64_t id; /* calls outlive their client, and find it by this */
+    uint64_t id; /* Calls can outlive their client, so they refer to it by this ID. */
     unsigned running;
     struct dc_rpc_client *rpc;
     struct client *next;
-    char target[DC_AGENT_TARGET_SIZE]; /* "10.0.0.7:8443", "[fd00::7]:8443" */
-    char name[DC_WORKER_NAME_SIZE];    /* that its certificate has to have */
+    char target[DC_AGENT_TARGET_SIZE]; /* The address, such as "10.0.0.7:8443". */
+    char name[DC_WORKER_NAME_SIZE];    /* The name required in the peer's certificate. */
 };
 
 struct dc_agents {
@@ -40,29 +42,29 @@ struct dc_agents {
     struct dc_rpc_tls tls;
     struct client *clients;
     uint64_t last_id;
-    uint64_t paced_ms; /* when the turns that were given so far are paid for */
-    unsigned running;  /* calls whose end has not come to the loop yet */
+    uint64_t paced_ms; /* The time up to which the rate limiter has handed out call slots. */
+    unsigned running;  /* Calls whose completion the event loop has not processed yet. */
     void (*failed)(void *arg, const char *target);
     void *failed_arg;
 };
 
 /*
- * Made and freed on the loop's thread. gRPC's thread writes `lost` and `end` and then posts
- * ended_work, after which it does not touch the call again.
+ * A call in progress, created and freed on the event loop's thread. gRPC's thread writes `lost`
+ * and `end`, posts `ended_work`, and then never touches the call again.
  */
 struct dc_agent_call {
-    struct dc_loop_work ended_work; /* first member */
+    struct dc_loop_work ended_work; /* Must be the first member. */
     struct dc_agents *agents;
     struct dc_agent_events events;
     struct dc_rpc_async *rpc;
     uint64_t client_id;
     bool cancelled;
-    bool lost; /* a message, for lack of memory */
+    bool lost; /* A message was dropped because an allocation failed. */
     struct dc_err end;
 };
 
 struct message_work {
-    struct dc_loop_work work; /* first member */
+    struct dc_loop_work work; /* Must be the first member. */
     struct dc_agent_call *call;
     ProtobufCMessage *msg;
 };
@@ -129,7 +131,7 @@ void dc_agents_free(struct dc_agents *agents)
         agents->clients = c->next;
         client_free(c);
     }
-    /* Every call has posted its end by now: let the loop take them in, which frees them. */
+    /* Every call has posted its completion. Run the loop to process and free them. */
     while (agents->running > 0 && dc_loop_step(agents->loop, 0, &ignored) == 0)
         continue;
     free(agents);
@@ -143,7 +145,10 @@ void dc_agent_target(const struct dc_agent_pod *pod, char ret[DC_AGENT_TARGET_SI
                    v6 ? "]" : "", pod->port);
 }
 
-/* A worker's certificate is for one hidden claim: what is meant for one volume cannot come to another one's. */
+/*
+ * Writes the name that the pod's certificate must have. A worker's certificate is specific to
+ * one temporary PVC, so a request cannot reach the worker of another volume.
+ */
 static void write_name(const struct dc_agent_pod *pod, char ret[DC_WORKER_NAME_SIZE])
 {
     if (pod->hidden_uid)
@@ -360,12 +365,12 @@ void *dc_agent_cancel(struct dc_agent_call *call)
     return call->events.arg;
 }
 
-/* --- A call as the job of an outcome --- */
+/* --- Calls that run as a background job of a reconcile --- */
 
 struct call_job {
-    struct dc_side_job job; /* first member */
+    struct dc_side_job job; /* Must be the first member. */
     struct dc_agents *agents;
-    struct dc_agent_call *call; /* NULL: it does not run */
+    struct dc_agent_call *call; /* NULL unless the call is in progress. */
     char address[64], hidden_uid[DC_UID_SIZE];
     int port;
     const char *method;
@@ -374,7 +379,7 @@ struct call_job {
     struct dc_agent_answer answer;
 };
 
-/* NULL: out of memory. */
+/* Returns a deep copy of a message, or NULL if out of memory. */
 static ProtobufCMessage *copy_message(const ProtobufCMessage *msg)
 {
     size_t size = protobuf_c_message_get_packed_size(msg);
@@ -384,7 +389,7 @@ static ProtobufCMessage *copy_message(const ProtobufCMessage *msg)
         return NULL;
     (void)protobuf_c_message_pack(msg, packed);
     ProtobufCMessage *copy = protobuf_c_message_unpack(msg->descriptor, NULL, size, packed);
-    explicit_bzero(packed, size); /* requests hold credentials */
+    explicit_bzero(packed, size); /* Requests contain credentials. */
     return copy;
 }
 
@@ -408,7 +413,10 @@ static void end_job(void *arg, const struct dc_err *err)
     dc_job_done(&j->job, NULL);
 }
 
-/* The call has its own deadline, whose end is an answer. That of its job comes so much later. */
+/*
+ * The job's timeout is this much longer than the call's, so that a gRPC timeout arrives as a
+ * normal result.
+ */
 #define LATE_MS 60000u
 
 static int start_job(struct dc_side_job *job, void *context, struct dc_err *err)

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/class_traits.c - joins what a class declares with what is known of its driver. */
+/*
+ * agents/class_traits.c - combines a StorageClass's annotations with the known behaviour of its
+ * CSI driver.
+ */
 #include "agents/class_traits.h"
 
 #include <string.h>
@@ -12,7 +15,7 @@
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
 
-/* The default of LUKS2: cryptsetup, DEFAULT_LUKS2_HDR_SIZE. */
+/* The default size of a LUKS2 header (DEFAULT_LUKS2_HDR_SIZE in cryptsetup). */
 #define LUKS_HEADER_BYTES (16 * DC_MIB)
 
 enum dc_fill_mode dc_fill_mode_of(struct dc_view *view,

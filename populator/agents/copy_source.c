@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/copy_source.c - builds the objects from which data is copied. PersistentVolume and claim v1, Kubernetes API reference v1.36. */
+/*
+ * agents/copy_source.c - builds the temporary PVCs and PVs from which clones read. Fields
+ * follow the Kubernetes API reference v1.36.
+ */
 #include "agents/copy_source.h"
 
 #include <stdio.h>
@@ -63,7 +66,7 @@ int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
     return 0;
 }
 
-/* --- A second PersistentVolume --- */
+/* --- A second PV for the same storage --- */
 
 const char *dc_second_volume_name(const char *uid, char ret[DC_SECOND_VOLUME_NAME_SIZE])
 {
@@ -80,7 +83,10 @@ const char *dc_second_volume_of(const json_t *volume)
     return of && dc_is_ours(volume, &uid) ? of : "";
 }
 
-/* ReadWriteOncePod is for a claim's own pod; ours is another one. */
+/*
+ * Copies a PV's access modes. ReadWriteOncePod becomes ReadWriteOnce, since the worker is an
+ * additional pod.
+ */
 static json_t *modes_of(const json_t *origin)
 {
     json_t *modes = json_array();
@@ -101,7 +107,10 @@ static json_t *make_volume_name(const struct dc_second_volume_spec *spec)
     return json_sprintf(DC_SECOND_VOLUME_PREFIX "%s", spec->claim);
 }
 
-/* Retain, and nobody's to provision: what becomes of it never reaches the volume itself. */
+/*
+ * The new PV has the Retain policy and no provisioner, so deleting it never affects the
+ * storage.
+ */
 int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret,
                           struct dc_err *err)
 {
@@ -122,7 +131,7 @@ int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret
 
         ok = !value || dc_json_put(body, same[i], json_deep_copy(value));
     }
-    /* The default is the namespace of the PVC, which here would be ours. */
+    /* secretNamespace defaults to the PVC's namespace, so set it to that of the user's PVC. */
     if (ok && dc_json_at(body, "azureFile") && !dc_json_at(body, "azureFile.secretNamespace"))
         ok = dc_json_put(
             dc_json_at(body, "azureFile"), "secretNamespace",

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * agents/copy_source.h - the hidden claim from which data is copied, where the source's own claim cannot be used.
+ * agents/copy_source.h - the temporary PVC from which a clone reads when it cannot use the
+ * source PVC itself.
  *
- *     temporary source volume  made by the source's driver from our snapshot: of a snapshot, or of a claim in use
- *     second PersistentVolume  for a pod, which only sees claims of its own namespace: the source's volume under
- *                              a second name, by which nothing is created or deleted
+ * There are two kinds. For a snapshot or a PVC in use, the CSI driver restores a scratch volume
+ * from Decant's snapshot. For a worker pod, which can mount only PVCs of its own namespace, a
+ * "second PV" points to the source's existing storage, without provisioning or deleting
+ * anything.
  *
- * Both are named after the user's claim, so that there is one at most. They have no finalizer, and no other mark than
- * the labels that all our objects have.
+ * Both are named after the user's PVC, so at most one exists. They have no finalizer, and are
+ * recognised by name and by Decant's usual labels.
  */
 #pragma once
 #include <stdint.h>
@@ -17,41 +19,55 @@
 #include "runtime/frame/view.h"
 #include "runtime/names.h"
 
-/* "source-<uid>" */
+/* Formats the name of the temporary source PVC, "source-<uid>", and returns `ret`. */
 const char *dc_copy_source_name(const char *uid, char ret[DC_SHARED_SNAPSHOT_NAME_SIZE]);
-/* Whether a claim is one; then *ret is the UID of the claim. */
+/*
+ * Returns whether `claim` is a temporary source PVC. If so, sets `*ret` to the UID of the
+ * user's PVC.
+ */
 bool dc_copy_source_is_ours(const json_t *claim, const char *volumes_ns, const char **ret);
 
-/* Whether a PersistentVolume that is copied was restored for that, and may be written. */
+/*
+ * Returns whether the source PV is a scratch volume restored for this copy, and so may be
+ * modified.
+ */
 bool dc_copy_source_is_temporary(const json_t *volume, const char *volumes_ns);
 
 struct dc_copy_source_spec {
     const char *volumes_ns, *uid;
-    const char *snapshot; /* ours */
-    const char *origin;   /* UID of the claim or snapshot that it is of */
+    const char *snapshot; /* The name of Decant's VolumeSnapshot to restore. */
+    const char *origin;   /* The UID of the user's source PVC or snapshot. */
     const char *class;
-    const char *provisioner; /* as of struct dc_hidden_claim_spec */
-    const char *node;        /* from where it is to be reached; "": any */
-    bool read_only;          /* it is a view of the snapshot */
+    /*
+     * If not NULL, the PVC is annotated so that it binds only to a new PV from this
+     * provisioner.
+     */
+    const char *provisioner;
+    const char *node; /* The node that must be able to reach the volume, or "" for any. */
+    bool read_only;   /* Request ReadOnlyMany, to get a direct view of the snapshot. */
     bool block;
     uint64_t bytes;
 };
-/* *ret is a new reference, here and below. DC_NO_MEMORY. */
+/* Builds a PVC that restores the snapshot. The caller owns `*ret`. Fails with DC_NO_MEMORY. */
 int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
                         struct dc_err *err);
 
 #define DC_SECOND_VOLUME_PREFIX "decant-"
-/* "decant-source-<uid>": the second PersistentVolume. */
+/* The buffer size for the name of a second PV, "decant-source-<uid>". */
 #define DC_SECOND_VOLUME_NAME_SIZE (DC_UID_SIZE + 16)
 const char *dc_second_volume_name(const char *uid, char ret[DC_SECOND_VOLUME_NAME_SIZE]);
-/* The PersistentVolume that it is a second one of; "": it is none. */
+/*
+ * If `volume` is Decant's second PV for a user's storage, returns the original PV's name.
+ * Otherwise returns "".
+ */
 const char *dc_second_volume_of(const json_t *volume);
 
 struct dc_second_volume_spec {
-    const json_t *origin; /* the PersistentVolume */
+    const json_t *origin; /* The user's PV, whose storage the new PV points to. */
     const char *volumes_ns;
-    const char *claim;         /* its name; that of the volume is "decant-" and this */
-    const char *label, *value; /* by which the volume is known as somebody's */
+    /* The name of the new PVC. The PV gets the same name, prefixed with "decant-". */
+    const char *claim;
+    const char *label, *value; /* A label that identifies the owner of the new PV. */
 };
 int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret,
                           struct dc_err *err);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * agents/credentials.c - finds which Secrets and ConfigMaps are needed, and checks and takes what they hold.
+ * agents/credentials.c - lists the Secrets and ConfigMaps that a source needs, and validates
+ * and copies their values.
  */
 #include "agents/credentials.h"
 
@@ -22,7 +23,7 @@
 #include "net/temporary_login.h"
 #include "registry/docker_config.h"
 
-/* --- What has to be read --- */
+/* --- Listing the referenced Secrets and ConfigMaps --- */
 
 static void add_need(struct dc_need *ret, size_t *n, enum dc_needs_kind kind, const char *name)
 {
@@ -80,7 +81,10 @@ size_t dc_source_needs(const json_t *spec, struct dc_need ret[DC_MAX_NEEDS])
     return n;
 }
 
-/* CDI's own CDIConfig has its label. It is about CDI's pods, and names a ConfigMap of CDI's namespace. */
+/*
+ * Ignore a CDIConfig that has CDI's label. It configures CDI's pods, and references a ConfigMap
+ * in CDI's namespace.
+ */
 const json_t *dc_import_proxy(const json_t *config, const json_t *spec)
 {
     const bool by_http = dc_import_has(spec, DC_IMPORT_WEB) || json_object_get(spec, "folders");
@@ -142,7 +146,7 @@ int dc_docker_login(const char *config, const char *url, char **ret_user, char *
     if (dc_reference_parse(url, &image, err) != 0)
         return -1;
     if (dc_json_parse(config, strlen(config), &parsed, err) != 0) {
-        dc_err_clear(err); /* it may show a part of the text */
+        dc_err_clear(err); /* The parser's message could quote part of the Secret. */
         return dc_fail(err, DC_BAD_INPUT, 0, "%s is not JSON", DC_DOCKER_KEY);
     }
     json_t *auths = json_object_get(parsed, "auths");
@@ -157,19 +161,23 @@ int dc_docker_login(const char *config, const char *url, char **ret_user, char *
     return 0;
 }
 
-/* --- What was read --- */
+/* --- Extracting values --- */
 
-#define LINE_MAX_BYTES (64u * 1024) /* servers take less in a header */
-#define SECRET_MAX_BYTES \
-    (512u * 1024)                  /* it travels in one message with others, of 1 MiB at most */
-#define CA_MAX_BYTES (512u * 1024) /* the same; a system's own bundle has 220 KiB */
+#define LINE_MAX_BYTES (64u * 1024) /* More than servers accept in an HTTP header. */
+/* The Secret must fit into a 1 MiB gRPC message along with other data. */
+#define SECRET_MAX_BYTES (512u * 1024)
+/* The CA bundle must fit into a 1 MiB gRPC message. A system bundle is about 220 KiB. */
+#define CA_MAX_BYTES (512u * 1024)
 
 static const char *text_or_empty(const json_t *value)
 {
     return json_is_string(value) ? json_string_value(value) : "";
 }
 
-/* jansson hands out its own bytes, which are ours alone here. */
+/*
+ * Wipes and frees a JSON string map. Overwriting Jansson's buffers is safe, because nothing
+ * else references these strings.
+ */
 static void wipe_texts(json_t **texts)
 {
     const char *key;
@@ -203,8 +211,8 @@ void dc_credentials_done(struct dc_credentials *c)
 }
 
 /*
- * What Secret.data holds under a key. DC_BAD_INPUT says what is wrong with it, and the caller where
- * it is.
+ * Decodes a base64 value from Secret.data into a string of at most `max` bytes. On
+ * DC_BAD_INPUT, the caller adds the Secret and key to the message.
  */
 static int secret_text(const json_t *coded, size_t max, char **ret, struct dc_err *err)
 {
@@ -225,7 +233,7 @@ static int secret_text(const json_t *coded, size_t max, char **ret, struct dc_er
     return 0;
 }
 
-/* The same of one line, as it was meant. */
+/* Decodes a single-line value from Secret.data, and trims stray whitespace around it. */
 static int secret_line(const json_t *coded, char **ret, struct dc_err *err)
 {
     DC_AUTO(dc_secret_free) char *text = NULL;
@@ -239,13 +247,13 @@ static int secret_line(const json_t *coded, char **ret, struct dc_err *err)
     return 0;
 }
 
-/* The field that names the object. */
+/* Returns the spec field that references the Secret or ConfigMap. */
 static const char *field_of(const struct dc_need *need)
 {
     return need->field ? need->field : "spec.http";
 }
 
-/* A Secret of the type kubernetes.io/dockerconfigjson, as pods have it in imagePullSecrets. */
+/* Reads registry credentials from a Secret of type kubernetes.io/dockerconfigjson. */
 static int take_docker_login(struct dc_credentials *c, const struct dc_need *need,
                              const json_t *coded, struct dc_err *err)
 {
@@ -263,7 +271,7 @@ static const struct key_names {
 } key_names[] = {
     {"accessKeyId", "secretKey", "sessionToken"},
     {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"},
-    {"username", "password", "sessionToken"}, /* type kubernetes.io/basic-auth */
+    {"username", "password", "sessionToken"}, /* Secret type kubernetes.io/basic-auth. */
 };
 
 static const struct key_names *find_key_names(const json_t *data)
@@ -274,7 +282,10 @@ static const struct key_names *find_key_names(const json_t *data)
     return NULL;
 }
 
-/* Of temporary keys: a header that is signed like the others. Its name comes from S3's API reference. */
+/*
+ * Adds the session token of temporary S3 keys as an x-amz-security-token header, which is
+ * signed with the request (see the S3 API reference).
+ */
 static int take_token(struct dc_credentials *c, const struct dc_need *need, const json_t *data,
                       const char *key, struct dc_err *err)
 {
@@ -293,7 +304,7 @@ static int take_token(struct dc_credentials *c, const struct dc_need *need, cons
     return 0;
 }
 
-/* The file of a service account's key, as Google's console makes it. */
+/* Reads the JSON key file of a Google service account. */
 static int take_google_key(struct dc_credentials *c, const struct dc_need *need,
                            const json_t *coded, struct dc_err *err)
 {
@@ -370,7 +381,7 @@ static int take_age_key(struct dc_credentials *c, const struct dc_need *need,
     return 0;
 }
 
-/* Of any key; several are put together. */
+/* Concatenates the PEM certificates from all keys of a ConfigMap. */
 static int take_ca(char **to, const struct dc_need *need, json_t *data, struct dc_err *err)
 {
     const char *name = need->name;
@@ -397,7 +408,7 @@ static int take_ca(char **to, const struct dc_need *need, json_t *data, struct d
     return *to ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "certificates of ConfigMap %s", name);
 }
 
-/* Each value is a whole header line, as CDI has it. */
+/* Reads HTTP headers from a Secret. As in CDI, each value is a complete header line. */
 static int take_headers(struct dc_credentials *c, const char *name, json_t *data,
                         struct dc_err *err)
 {
@@ -418,7 +429,10 @@ static int take_headers(struct dc_credentials *c, const char *name, json_t *data
     return 0;
 }
 
-/* All keys, byte for byte, as kubelet gives them to the driver. They travel as text. */
+/*
+ * Copies all keys of a CSI Secret unchanged, as the kubelet does. The values must be UTF-8,
+ * because they are sent as protobuf strings.
+ */
 static int take_driver_secret(json_t **texts, const struct dc_need *need, json_t *data,
                               struct dc_err *err)
 {
@@ -440,7 +454,7 @@ static int take_driver_secret(json_t **texts, const struct dc_need *need, json_t
     return *texts ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "Secret %s/%s", need->ns, need->name);
 }
 
-/* folder: from 1. NULL: out of memory. */
+/* Returns the credentials for a 1-based entry of spec.folders, or NULL if out of memory. */
 static struct dc_credentials *get_folder(struct dc_credentials *c, size_t folder)
 {
     if (!c->folders)
@@ -491,7 +505,9 @@ int dc_credentials_take(struct dc_credentials *c, const struct dc_need *need,
     return dc_fail(err, DC_INTERNAL, 0, "a need of kind %d", (int)need->kind);
 }
 
-/* The spec names no Secret for a login beside it, and has no other headers. */
+/*
+ * A source that uses a ServiceAccount must not also have credentials or headers from a Secret.
+ */
 int dc_credentials_take_login(struct dc_credentials *c, size_t folder,
                               const struct dc_login *login, struct dc_err *err)
 {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/device_clone.c - has the driver clone a Block volume for a worker pod, and tells how far that is. */
+/*
+ * agents/device_clone.c - has the CSI driver clone a Block volume for a worker pod, and tracks
+ * the progress.
+ */
 #include "agents/device_clone.h"
 
 #include <inttypes.h>
@@ -15,12 +18,18 @@
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/storage_class.h"
 
-/* Nothing else tells that a driver cannot clone. csi-provisioner tries so often in about 15 seconds. */
+/*
+ * Repeated ProvisioningFailed events are the only sign that a driver cannot clone.
+ * csi-provisioner makes this many attempts in about 15 seconds.
+ */
 #define FAILURES_MAX 5
-/* For a provisioner that says nothing, or a quota that refuses the claim. */
+/* The timeout for a clone, in case the provisioner stays silent or a quota rejects the PVC. */
 #define PATIENCE_MS (10 * 60 * 1000)
 
-/* After INVALID_ARGUMENT it tries again only after minutes, so a snapshot does not wait for that. */
+/*
+ * After this many seconds, one failure is enough to fall back to a snapshot. csi-provisioner
+ * waits for minutes before it retries after INVALID_ARGUMENT.
+ */
 #define REFUSAL_S 30
 
 /* The suffix of the snapshot, and of the PVC that is restored from it. */
@@ -68,7 +77,10 @@ static const char *choose_class(const struct dc_device_clone_spec *spec)
     return dc_name(json_array_get(dc_scratch_classes(spec->view, &source), 0));
 }
 
-/* The driver's default class, else any. With Retain, each read would leave a snapshot behind. */
+/*
+ * Chooses a VolumeSnapshotClass of the driver, preferring the default. Classes with Retain are
+ * skipped, because each read would leave a snapshot behind.
+ */
 static const json_t *choose_snapshot_class(const struct dc_device_clone_spec *spec)
 {
     const json_t *classes = dc_view_all(spec->view, DC_KUBE_SNAPSHOTCLASS), *class,
@@ -84,7 +96,7 @@ static const json_t *choose_snapshot_class(const struct dc_device_clone_spec *sp
     return best;
 }
 
-/* --- How far it is --- */
+/* --- Choosing the next step --- */
 
 static bool is_overdue(const struct dc_device_clone_spec *spec)
 {
@@ -95,7 +107,7 @@ static bool is_overdue(const struct dc_device_clone_spec *spec)
            spec->view->wall_ms - created_ms > PATIENCE_MS;
 }
 
-/* Of a clone that names its volume. */
+/* Returns the next step for a clone PVC that already has a volumeName. */
 static enum dc_device_clone_step check_bound(const struct dc_device_clone_spec *spec,
                                              const json_t *clone)
 {
@@ -134,7 +146,7 @@ static enum dc_device_clone_step check_pending(const struct dc_device_clone_spec
                : DC_DEVICE_CLONE_WAIT;
 }
 
-/* kubelet tells local devices apart by the names of their PVs, so those need no clone. */
+/* Local PVs need no clone, because the kubelet identifies them by PV name. */
 enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec *spec)
 {
     if (!spec->claim || dc_json_at(spec->volume, "spec.local") ||
@@ -178,9 +190,12 @@ const char *dc_device_clone_choose(const struct dc_device_clone_spec *spec,
     return name;
 }
 
-/* --- Making it --- */
+/* --- Creating the clone --- */
 
-/* Beside the source; a class that waits for a consumer needs some node in any case. NULL: none. */
+/*
+ * Chooses a node that can reach the source volume, or returns NULL. A WaitForFirstConsumer
+ * StorageClass provisions nothing without a node.
+ */
 static const char *choose_node(const struct dc_device_clone_spec *spec, const char *class)
 {
     const struct dc_node_needs needs = {
@@ -221,7 +236,10 @@ static json_t *make_snapshot(const struct dc_device_clone_spec *spec)
                      "source", "persistentVolumeClaimName", dc_name(spec->claim));
 }
 
-/* With the markers of new_volume.h, so that no Available volume is taken. snapshot may be NULL. */
+/*
+ * Builds the clone PVC, restored from `snapshot` if that is not NULL. It is annotated so that
+ * it cannot bind to an existing PV (see new_volume.h).
+ */
 static json_t *make_claim(const struct dc_device_clone_spec *spec, const json_t *snapshot)
 {
     const char *class = choose_class(spec);

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * agents/device_clone.h - a worker pod reads a user's Block volume from a clone that the driver makes.
+ * agents/device_clone.h - gives a worker pod a CSI clone of a user's Block volume to read.
  *
- * kubelet knows a volume by its handle, and stages a device once, in a directory that is named after the first
- * PersistentVolume (v1.36: GenerateMapVolumeFunc, csi_block.go). Had a pod of ours the second PersistentVolume, and the
- * user's pod came to the same node, that pod would be published from a directory where nothing is staged, and never start.
- * Nothing holds the user's pod back, so no node gets the second PersistentVolume: its claim is only cloned from.
+ * The kubelet identifies a volume by its handle, and stages a device only once, in a directory
+ * named after the first PV (v1.36: GenerateMapVolumeFunc, csi_block.go). Suppose that a worker
+ * used a second PV for the same device, and the user's pod landed on the same node. That pod
+ * would be published from an empty staging directory, and would never start. Nothing can hold
+ * the user's pod back, so the second PV is used only as a clone source:
  *
- *     the second volume's claim is Bound -> CREATE a claim with it as dataSource -> BIND its volume -> the pod has that
+ *     the second PV's PVC is Bound -> create a PVC with that dataSource
+ *         -> bind the new PV -> the worker mounts the clone
  *
- * The clone belongs to that claim, and goes with it. A driver that cannot clone is asked to restore
- * a snapshot instead. If it can do neither, the pod has the second volume.
+ * The clone is owned by the second PV's PVC, and is deleted with it. A driver that cannot clone
+ * is asked to restore a snapshot. If that fails too, the worker mounts the second PV.
  */
 #pragma once
 #include <stdint.h>
@@ -24,26 +26,30 @@
 #define DC_DEVICE_CLONE_PREFIX    "device-"
 #define DC_DEVICE_CLONE_NAME_SIZE (DC_UID_SIZE + 20)
 
-/* Borrowed. */
+/* Describes the Block volume to clone. The struct does not own its pointers. */
 struct dc_device_clone_spec {
     struct dc_view *view;
-    const json_t *claim;  /* of the second PersistentVolume */
-    const json_t *volume; /* the user's PersistentVolume */
-    int64_t generation;   /* of an export, for the clone's label */
+    /* The PVC in the volumes namespace that points to the user's storage. */
+    const json_t *claim;
+    const json_t *volume; /* The user's PV. */
+    int64_t generation;   /* The export's generation, which becomes a label of the clone. */
 };
 
 enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec *spec);
 
-/* Why the step is REFUSED, for people. */
+/* Returns a message that explains DC_DEVICE_CLONE_REFUSED. */
 const char *dc_device_clone_problem(const struct dc_device_clone_spec *spec);
 
-/* Add the request for CREATE or BIND. */
+/* Queues the API request for the step DC_DEVICE_CLONE_CREATE or DC_DEVICE_CLONE_BIND. */
 void dc_device_clone_advance(const struct dc_device_clone_spec *spec, struct dc_outcome *out);
 
-/* The clone of this claim, however far it is; NULL: there is none. */
+/* Returns the PVC that clones `claim`, whether or not it is bound yet, or NULL. */
 const json_t *dc_device_clone_find(struct dc_view *view, const json_t *claim);
 /* The snapshot that was taken in place of a clone, or NULL. */
 const json_t *dc_device_snapshot_find(struct dc_view *view, const json_t *claim);
-/* The name of the claim that the pod has to mount. */
+/*
+ * Returns the name of the PVC that the worker must mount: the clone if it is ready, otherwise
+ * `spec->claim`.
+ */
 const char *dc_device_clone_choose(const struct dc_device_clone_spec *spec,
                                    char name[DC_DEVICE_CLONE_NAME_SIZE]);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/errors.c - turns errors into JSON and back. Field names: deploy/crds/populations.yaml. */
+/*
+ * agents/errors.c - turns errors into JSON and back. Field names: deploy/crds/populations.yaml.
+ */
 #include "agents/errors.h"
 
 #include <string.h>
@@ -9,8 +11,8 @@
 #include "runtime/names.h"
 
 /*
- * What it says of itself, of certificates or of what it does not know yet, passes: an agent that was
- * just installed, an older one that is about to be replaced. What it cannot read stays wrong.
+ * Most rejections are transient: the agent was just installed, lacks a certificate, or is an
+ * old version about to be replaced. Only an invalid request stays invalid.
  */
 bool dc_call_passes(enum dc_err_kind kind)
 {
@@ -57,19 +59,22 @@ json_t *dc_failure_make(const struct dc_report *report)
                      "error", report->error ? dc_error_of_report(report) : json_object());
 }
 
-/* Version 0.1 stored a reason and a sentence, whose words cannot change any more. False: out of memory. */
+/*
+ * Recovers the structured fields from a failure that version 0.1 stored as a reason and a
+ * message. Returns false if out of memory.
+ */
 static bool add_released_fields(json_t *failure)
 {
     static const char gave_up[] = "given up after ";
     const char *reason = dc_json_text_or_empty(failure, "reason");
     const char *message = dc_json_text_or_empty(failure, "message");
-    /* Not our text: version 0.1's. */
+    /* Not our text: these strings must match the messages of version 0.1. */
     const char *advice = strstr(message, "; correct ");
     const char *size =
         strstr(message, "; delete the claim and make it again with a larger size");
     struct dc_err err;
 
-    /* Not our text: that of the versions before it. */
+    /* Not our text: this prefix must match the messages of versions before 0.1. */
     if (strncmp(message, gave_up, strlen(gave_up)) == 0)
         return dc_json_put(failure, "passes", json_true());
     advice = advice ? advice : size;
@@ -91,7 +96,8 @@ json_t *dc_failure_read(const json_t *hidden)
 
     if (!text || dc_json_parse(text, strlen(text), &failure, &ignored) != 0)
         return NULL;
+    /* The failure is still valid without the extra fields. */
     if (!json_object_get(failure, "error"))
-        (void)add_released_fields(failure); /* without them it is a failure all the same */
+        (void)add_released_fields(failure);
     return failure;
 }

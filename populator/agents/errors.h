@@ -1,27 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * agents/errors.h - errors of agents as fields: in memory, on a hidden claim, and in a status.
+ * agents/errors.h - converts agents' errors to and from the JSON in annotations and statuses.
  *
- * What an agent or a controller of version 0.1 has said in sentences alone gets its fields here.
+ * Version 0.1 stored only a message. The structured fields of such errors are recovered from
+ * their text.
  */
 #pragma once
 #include "base/text/json.h"
 #include "plan/plan.h"
 
-/* An agent or a pod refuses a call: may it accept the same one later? */
+/*
+ * Returns whether an agent or worker that rejected a call with this error may accept it later.
+ */
 bool dc_call_passes(enum dc_err_kind kind);
-/* What *err says beside its kind and its text. */
+/* Returns the structured details of an error, such as its remedy and HTTP status. */
 struct dc_cause dc_cause_of(const struct dc_err *err);
 
-/* status.error of a Population or an Import; a new reference, NULL: out of memory. */
+/*
+ * Builds status.error for a Population or an Import. Returns a new reference, or NULL if out of
+ * memory.
+ */
 json_t *dc_error_make(const char *reason, const char *message, struct dc_cause cause);
 struct dc_cause dc_error_cause(const json_t *error);
-/* The same of the error that a report tells of; NULL too: it tells of none. */
+/*
+ * Builds status.error from a report. Returns NULL if the report has no error, or if out of
+ * memory.
+ */
 json_t *dc_error_of_report(const struct dc_report *report);
 
 /*
- * The annotation "failed" of a hidden claim, {reason, message, error}, a new reference. `error` is as above, or empty.
- * Where it is read, "passes" is true if what was wrong may have passed. NULL: there is none, or it cannot be read.
+ * These functions build and parse the temporary PVC's "failed" annotation, {reason, message,
+ * error}. `error` has the form of status.error, or is empty. Parsing adds "passes": true if the
+ * failure may have been transient. Both return a new reference, or NULL if there is no valid
+ * value.
  */
 json_t *dc_failure_make(const struct dc_report *report);
 json_t *dc_failure_read(const json_t *hidden);

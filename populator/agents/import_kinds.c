@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/import_kinds.c - the table of an Import's kinds, as in deploy/crds/imports.yaml. */
+/* agents/import_kinds.c - the table of source types, which matches deploy/crds/imports.yaml. */
 #include "agents/import_kinds.h"
 
 #include "base/num.h"

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/logins.c - gets the token of a ServiceAccount, and exchanges it. Source: TokenRequest in Kubernetes' API reference. */
+/*
+ * agents/logins.c - requests a ServiceAccount token and exchanges it for bucket credentials.
+ * See TokenRequest in the Kubernetes API reference.
+ */
 #include "agents/logins.h"
 
 #include <stdio.h>
@@ -13,16 +16,19 @@
 #include "bucket/token_exchange.h"
 #include "kube/status.h"
 
-/* Where the clouds' own tools look for them. */
+/* The ServiceAccount annotations that EKS and GKE use for workload identity. */
 #define NOTE_ROLE           "eks.amazonaws.com/role-arn"
 #define NOTE_AUDIENCE       "eks.amazonaws.com/audience"
 #define NOTE_GOOGLE_ACCOUNT "iam.gke.io/gcp-service-account"
 
-/* Logins at once at one service: thousands of claims may ask together, and a service that is silent holds up no other. */
+/*
+ * The limit on concurrent exchanges, since thousands of PVCs may ask at once. It applies per
+ * token service, so an unresponsive one does not block the others.
+ */
 #define AT_ONCE 8
 
 struct dc_login_job {
-    struct dc_side_job job; /* first member */
+    struct dc_side_job job; /* Must be the first member. */
     struct dc_logins *logins;
     enum { JOB_IDLE, JOB_WAITS, JOB_RUNS } state;
     TAILQ_ENTRY(dc_login_job) link;
@@ -30,21 +36,27 @@ struct dc_login_job {
     char ns[64];
     json_t *spec;
 
-    /* Of the login that is being made. */
-    size_t at; /* its number; DC_LOGINS_MAX: all are made */
+    /*
+     * The source being processed: 0 for the top-level source, then the entries of spec.folders.
+     * DC_LOGINS_MAX when all are done.
+     */
+    size_t at;
     char account[254], session[65];
-    struct dc_token_service service; /* url NULL: there is none, and err says why */
+    /* If no service was found, `url` is NULL and `err` is set. */
+    struct dc_token_service service;
     char *role, *token;
-    bool wants_audience;         /* the account names another one than its token gets */
-    struct dc_credentials trust; /* its ca_pem */
+    /* The ServiceAccount's annotation asks for a different token audience. */
+    bool wants_audience;
+    struct dc_credentials trust; /* Holds the token service's CA certificates in `ca_pem`. */
     struct dc_kube_call *call;
     struct dc_exchange *exchange;
 
-    struct dc_login login[DC_LOGINS_MAX]; /* header NULL: none is needed */
+    /* The result for each source. `header` is NULL if the source uses no ServiceAccount. */
+    struct dc_login login[DC_LOGINS_MAX];
     struct dc_err err;
 };
 
-/* --- Turns --- */
+/* --- The queue --- */
 
 static bool has_room(const struct dc_logins *l, const struct dc_login_job *j)
 {
@@ -80,7 +92,7 @@ static void join_queue(struct dc_login_job *j)
     dc_loop_timer_arm(l->runtime->loop, &l->turn, 0);
 }
 
-/* With j->login, or j->err. */
+/* Finishes the job, after its credentials or its error have been stored. */
 static void end_job(struct dc_login_job *j)
 {
     leave_queue(j);
@@ -88,9 +100,9 @@ static void end_job(struct dc_login_job *j)
     dc_job_done(&j->job, NULL);
 }
 
-/* --- Which login is next --- */
+/* --- Iterating over the ServiceAccounts --- */
 
-/* Nothing of one account or service is left for the next. */
+/* Clears the state of one exchange, so that nothing carries over to the next ServiceAccount. */
 static void forget_account(struct dc_login_job *j)
 {
     j->service = (struct dc_token_service){0};
@@ -99,7 +111,10 @@ static void forget_account(struct dc_login_job *j)
     dc_credentials_done(&j->trust);
 }
 
-/* What fails here, run_job() reports. */
+/*
+ * Looks up the token service for a source. An error is stored in the job for run_job() to
+ * report.
+ */
 static void find_service(struct dc_login_job *j, const json_t *source)
 {
     dc_autojson json_t *spec = j->at > 0 ? dc_folder_spec_new(source) : json_incref(j->spec);
@@ -110,7 +125,9 @@ static void find_service(struct dc_login_job *j, const json_t *source)
         (void)dc_fail(&j->err, DC_NO_MEMORY, 0, "login");
 }
 
-/* From j->at on. False: there is none. */
+/*
+ * Advances to the next source that specifies a ServiceAccount. Returns false if none is left.
+ */
 static bool find_next_account(struct dc_login_job *j)
 {
     const json_t *folders = json_object_get(j->spec, "folders");
@@ -130,7 +147,7 @@ static bool find_next_account(struct dc_login_job *j)
     return false;
 }
 
-/* --- The steps, from the last to the first --- */
+/* --- The steps of an exchange, in reverse order --- */
 
 static void ask_api(struct dc_login_job *j, const struct dc_kube_request *request,
                     dc_kube_done_fn *done)
@@ -139,7 +156,7 @@ static void ask_api(struct dc_login_job *j, const struct dc_kube_request *reques
         end_job(j);
 }
 
-/* True: the job has ended. */
+/* If the API request failed, ends the job with an error and returns true. */
 static bool is_refused(struct dc_login_job *j, const struct dc_kube_reply *reply)
 {
     j->call = NULL;
@@ -215,7 +232,10 @@ static void on_token(void *arg, const struct dc_kube_reply *reply)
         end_job(j);
 }
 
-/* It lasts as long as the login is to: some services end a login with its token. */
+/*
+ * Requests a token with the lifetime wanted for the credentials, because some services expire
+ * both together.
+ */
 static void ask_for_token(struct dc_login_job *j)
 {
     dc_autojson json_t *body = json_pack(
@@ -257,7 +277,8 @@ static int take_role(struct dc_login_job *j, const json_t *account, struct dc_er
     const char *audience = dc_json_annotation(account, NOTE_AUDIENCE);
 
     /*
-     * Who could choose the audience could have tokens made for any service, or the API server.
+     * The annotation is never honoured: a user who could choose the audience could get tokens
+     * for any service, including the API server.
      */
     j->wants_audience = is_s3 && audience && strcmp(audience, j->service.audience) != 0;
     if (!role || !role[0])
@@ -304,11 +325,17 @@ static void run_job(struct dc_login_job *j)
         end_job(j);
 }
 
-/* One job each time, since its end may end others. */
+/*
+ * Starts one waiting job per timer tick, because finishing a job can remove others from the
+ * queue.
+ */
 static void give_turn(struct dc_loop_timer *timer)
 {
     struct dc_logins *l = dc_container_of(timer, struct dc_logins, turn);
-    const char *full = ""; /* thousands in a row may wait for one service */
+    /*
+     * The last service found at its limit. Thousands of consecutive jobs may be waiting for it.
+     */
+    const char *full = "";
     struct dc_login_job *j;
 
     TAILQ_FOREACH(j, &l->waiting, link)
@@ -332,7 +359,8 @@ static int start_job(struct dc_side_job *job, void *context, struct dc_err *err)
     struct dc_login_job *j = (struct dc_login_job *)job;
 
     (void)context;
-    if (!find_next_account(j)) /* the spec has one, unless it could not be copied */
+    /* The spec has a ServiceAccount, so this fails only if copying the spec failed. */
+    if (!find_next_account(j))
         return dc_fail(err, DC_NO_MEMORY, 0, "login");
     join_queue(j);
     return 0;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * agents/logins.h - the temporary login of a source or destination with serviceAccountName, as the job of an outcome.
+ * agents/logins.h - obtains temporary bucket credentials for a source or destination with
+ * serviceAccountName.
  *
- *     wait for a turn -> read the ServiceAccount -> [read the service's CA] -> ask for a token -> exchange it
+ *     wait in a queue -> read the ServiceAccount -> [read the token service's CA]
+ *         -> request a ServiceAccount token -> exchange it for credentials
  *
- * Each of spec.folders that names an account takes these steps for its own login, one folder after the other.
- *
- * The token stays in this process, until the exchange is over. Agents get the login as they get that of a Secret, and a new one
- * with the same call again.
+ * This runs as a background job of a reconcile, and is repeated for each entry in spec.folders
+ * that specifies a ServiceAccount. Agents never see the token. They receive the credentials
+ * like those from a Secret, and get renewed ones when the call is repeated.
  */
 #pragma once
 #include <sys/queue.h>
@@ -17,25 +18,35 @@
 #include "runtime/frame/reconciler.h"
 #include "runtime/process/runtime.h"
 
-/* The reason of events and conditions. */
+/* The reason in events and conditions when the token exchange fails. */
 #define DC_LOGIN_FAILED "LoginFailed"
 
-/* Of one controller. */
+/* A controller's queue of token exchanges. */
 struct dc_logins {
     const struct dc_runtime *runtime;
     const struct dc_token_services *services;
-    struct dc_http *http; /* made for the first login */
+    struct dc_http *http; /* Created for the first token exchange. */
     bool has_http;
     TAILQ_HEAD(, dc_login_job) running, waiting;
     struct dc_loop_timer turn;
 };
 void dc_logins_init(struct dc_logins *l, const struct dc_runtime *runtime,
                     const struct dc_token_services *services);
-void dc_logins_done(struct dc_logins *l); /* after its jobs; a zeroed one is allowed */
+/* Releases the queue after all of its jobs have ended. A zeroed struct is allowed. */
+void dc_logins_done(struct dc_logins *l);
 
-/* Add the job, if spec names a ServiceAccount, of the namespace ns. spec has been checked. */
+/*
+ * Starts a token exchange if the validated `spec` specifies a ServiceAccount, which is looked
+ * up in `ns`.
+ */
 void dc_log_in(struct dc_outcome *out, struct dc_logins *l, const char *ns, const json_t *spec);
-/* In the reconcile after that. False: spec needs a login, and the job has not ended, or was interrupted. */
+/*
+ * Returns false if `spec` needs temporary credentials and the job from dc_log_in() is
+ * unfinished or was interrupted.
+ */
 bool dc_login_is_answered(const struct dc_view *view, const json_t *spec);
-/* Once it is: put the logins into *c, if there was a job. The error is for users, and says what to do. */
+/*
+ * Copies the credentials from a finished token exchange, if there was one, into `c`. The error
+ * message tells the user what to fix.
+ */
 int dc_login_take(const struct dc_view *view, struct dc_credentials *c, struct dc_err *err);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/new_volume.c - marks, binds and returns the volumes of hidden claims. */
+/*
+ * agents/new_volume.c - binds temporary PVCs to new PVs, and releases PVs that were bound by
+ * mistake.
+ */
 #include "agents/new_volume.h"
 
 #include <stdio.h>
@@ -16,12 +19,18 @@
 #include "runtime/process/runtime.h"
 #include "runtime/storage/kept_volume.h"
 
-/* Clocks of two API servers may differ: what is older than a claim by more was not made for it. */
+/*
+ * The allowed clock skew between API servers. A PV that predates a PVC by more was not
+ * provisioned for it.
+ */
 #define CLOCKS_DIFFER_MS 60000
 
-/* --- A claim that only its own volume is bound to --- */
+/* --- Binding a PVC only to its own PV --- */
 
-/* The annotation came before the field, and has precedence: GetPersistentVolumeClass(). */
+/*
+ * Returns a PV's StorageClass. The beta annotation takes precedence, as in Kubernetes'
+ * GetPersistentVolumeClass().
+ */
 static const char *class_of(const json_t *volume)
 {
     const char *old = dc_json_annotation(volume, DC_NOTE_BETA_CLASS);
@@ -87,7 +96,7 @@ void dc_new_volume_ask(const json_t *claim, const char *provisioner, struct dc_o
     dc_patch(out, DC_KUBE_PVC, claim, &patch);
 }
 
-/* By the UID of its claim, or by the name of one that it is only reserved for. */
+/* Indexes a PV by the UID in its claimRef, or by the name if there is no UID. */
 static void add_claim_key(const json_t *volume, struct dc_keys *ret)
 {
     const json_t *claim = dc_json_at(volume, "spec.claimRef");
@@ -175,7 +184,10 @@ static bool is_marked(const json_t *volume)
     return mark && strcmp(mark, "true") == 0;
 }
 
-/* The hidden claim of a claim that is only read asks for ReadWriteOnce. */
+/*
+ * Returns whether the PV offers the PVC's access modes. A ReadOnlyMany PVC is populated through
+ * a ReadWriteOnce temporary PVC.
+ */
 static bool has_access_modes(const json_t *volume, const json_t *claim)
 {
     const json_t *offered = dc_json_at(volume, "spec.accessModes"), *mode;
@@ -189,7 +201,10 @@ static bool has_access_modes(const json_t *volume, const json_t *claim)
     return true;
 }
 
-/* What Kubernetes checks before it binds: pv_controller.go, checkVolumeSatisfyClaim. */
+/*
+ * Applies the checks that Kubernetes makes before binding (checkVolumeSatisfyClaim in
+ * pv_controller.go).
+ */
 static bool can_hold(const json_t *volume, const json_t *claim)
 {
     static const char *const same[] = {"spec.volumeMode", "spec.volumeAttributesClassName"};
@@ -202,7 +217,10 @@ static bool can_hold(const json_t *volume, const json_t *claim)
                dc_json_quantity(claim, "spec.resources.requests.storage");
 }
 
-/* With the policy Delete, a local provisioner is about to erase and replace it. */
+/*
+ * A released PV with the Delete policy is not reusable, because a local provisioner is about to
+ * erase and replace it.
+ */
 bool dc_static_volume_is_reusable(const json_t *volume)
 {
     return is_marked(volume) && dc_volume_is_retained(volume) && !dc_json_is_deleting(volume) &&
@@ -227,7 +245,7 @@ const char *dc_marked_volume_find(struct dc_view *view, const char *class, const
     return dc_name(best);
 }
 
-/* --- A volume of somebody else --- */
+/* --- Existing PVs that were bound by mistake --- */
 
 static bool is_older(const json_t *volume, const json_t *claim)
 {
@@ -239,10 +257,10 @@ static bool is_older(const json_t *volume, const json_t *claim)
 }
 
 /*
- * A provisioner makes the PersistentVolume with the claim in it and with its own name as an annotation
- * (sig-storage-lib-external-provisioner, provisionClaimOperation), by which it knows what it may
- * delete. Names prove nothing: they are an option of the provisioner. kube-controller-manager notes
- * what it has bound by its own choice (component-helpers, GetBindVolumeToClaim).
+ * A provisioner creates a PV with the claimRef set and a provisioned-by annotation
+ * (sig-storage-lib-external-provisioner, provisionClaimOperation). kube-controller-manager adds
+ * bound-by-controller when it picks an existing PV (component-helpers, GetBindVolumeToClaim).
+ * The PV's name is no evidence, because provisioners can configure it.
  */
 bool dc_volume_is_foreign(const json_t *volume, const json_t *claim)
 {
@@ -275,7 +293,9 @@ void dc_volume_return(const json_t *volume, const json_t *claim, const char *uid
 
     dc_kube_patch_test(&patch, json_string(dc_json_text_or_empty(claim, "metadata.uid")),
                        "spec", "claimRef", "uid");
-    /* Without a UID: a claim that is not there yet, and so no reason to reclaim the volume. */
+    /*
+     * A claimRef without a UID refers to a future PVC, so Kubernetes does not reclaim the PV.
+     */
     dc_kube_patch_replace(&patch,
                           json_pack("{ss ss ss so}", "apiVersion", "v1", "kind",
                                     "PersistentVolumeClaim", "namespace",

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * agents/nodes.c - chooses the node on which a volume is filled, read or created.
+ * agents/nodes.c - chooses the node on which a volume is populated, read or provisioned.
  *
- * A node counts if it has a ready agent and the volume's CSI driver, can reach the volume (or is
- * one that the class allows), and is not gone for good. A volume that attaches needs a free slot.
+ * A node qualifies if it is in service, has a ready agent and the CSI driver, and matches the
+ * topology of the PV or StorageClass. If the volume must be attached, the node also needs a
+ * free attachment slot.
  */
 #include "agents/nodes.h"
 
@@ -19,13 +20,16 @@
 #include "runtime/names.h"
 #include "runtime/storage/storage_class.h"
 
-/* Kubernetes documentation, "Non-graceful node shutdown". */
+/* See "Non-graceful node shutdown" in the Kubernetes documentation. */
 #define OUT_OF_SERVICE "node.kubernetes.io/out-of-service"
-/* Kubernetes documentation, "Taint based Evictions": from the node controller, by the condition Ready. */
+/*
+ * The node controller derives these taints from the Ready condition. See "Taint based
+ * Evictions" in the Kubernetes documentation.
+ */
 #define NOT_READY   "node.kubernetes.io/not-ready"
 #define UNREACHABLE "node.kubernetes.io/unreachable"
 
-/* Gt and Lt: both sides are whole numbers. */
+/* Evaluates the node selector operators Gt and Lt, which compare integers. */
 static bool compare_numbers(const json_t *values, const char *value, bool greater)
 {
     const char *bound = json_string_value(json_array_get(values, 0));
@@ -63,14 +67,14 @@ static bool term_matches(const json_t *term, const json_t *node)
     size_t i;
 
     if (json_array_size(expressions) + json_array_size(fields) == 0)
-        return false; /* an empty term matches nothing */
+        return false; /* An empty term matches nothing. */
     json_array_foreach (expressions, i, expression)
         if (!matches_expression(expression,
                                 dc_json_label(node, dc_json_text_or_empty(expression, "key"))))
             return false;
     json_array_foreach (fields, i, expression)
         if (!matches_expression(expression, dc_json_str(node, "metadata.name")))
-            return false; /* metadata.name is the only field there is */
+            return false; /* matchFields supports only metadata.name. */
     return true;
 }
 
@@ -99,7 +103,10 @@ bool dc_agent_is_unreachable(const struct dc_view *view, const char *node)
     return json_object_get(dc_caches_unreachable_nodes(view->caches), node) != NULL;
 }
 
-/* Kubernetes v1.36, k8s.io/api/core/v1/toleration.go: an empty key or effect stands for all. */
+/*
+ * Returns whether `placement` tolerates the taint. An empty key or effect matches all
+ * (Kubernetes v1.36, k8s.io/api/core/v1/toleration.go).
+ */
 static bool is_tolerated(const json_t *taint, const json_t *placement)
 {
     const json_t *toleration;
@@ -165,7 +172,7 @@ bool dc_volume_fits_node(const json_t *volume, const json_t *node)
                             node);
 }
 
-/* CDI's own has its label, and is about CDI's pods. */
+/* A CDIConfig with CDI's label configures CDI's own pods, so it is ignored. */
 const json_t *dc_workload_settings(struct dc_view *view)
 {
     const json_t *config = dc_view_get(view, DC_KUBE_CDICONFIG, NULL, "config");
@@ -215,7 +222,7 @@ const char *dc_attached_to(struct dc_view *view, const char *volume)
     return attachment ? dc_json_text_or_empty(attachment, "spec.nodeName") : NULL;
 }
 
-/* The API's default is true, and so it is where there is no CSIDriver object. */
+/* attachRequired defaults to true, even if there is no CSIDriver object. */
 bool dc_attach_needed(struct dc_view *view, const json_t *v)
 {
     const char *name = dc_json_str(v, "spec.csi.driver");
@@ -226,7 +233,7 @@ bool dc_attach_needed(struct dc_view *view, const json_t *v)
 
 /* --- Choosing a node --- */
 
-/* The driver's entry in a CSINode; NULL: kubelet knows no such driver there. */
+/* Returns the driver's entry in a CSINode, or NULL if it is not registered on that node. */
 static const json_t *driver_on(const json_t *csinode, const char *driver)
 {
     return dc_json_find(dc_json_at(csinode, "spec.drivers"), "name", driver);
@@ -254,7 +261,9 @@ bool dc_driver_is_installed(struct dc_view *view, const char *driver)
            dc_view_count(view, &by_driver, NULL, driver) > 0;
 }
 
-/* The driver's name takes the place of a namespace. */
+/*
+ * Indexes a VolumeAttachment by driver and node. The driver goes in the key's namespace part.
+ */
 static void add_slot_keys(const json_t *attachment, struct dc_keys *ret)
 {
     const char *driver = dc_json_text_or_empty(attachment, "spec.attacher");
@@ -303,7 +312,7 @@ static bool is_term_met(const json_t *term, const json_t *node)
     return true;
 }
 
-/* allowedTopologies of a StorageClass, v1: terms are ORed, expressions in one ANDed. */
+/* The terms of allowedTopologies are ORed, and the expressions of a term are ANDed. */
 bool dc_class_allows_node(const json_t *class, const json_t *node)
 {
     const json_t *terms = json_object_get(class, "allowedTopologies"), *term;
@@ -340,7 +349,10 @@ static bool is_suitable_node(struct dc_view *view, const struct dc_node_needs *n
            dc_class_needs_front(view, needs->class);
 }
 
-/* FNV-1a, 32 bits: each claim prefers its own node, whichever others there are. */
+/*
+ * Scores a node for a PVC by rendezvous hashing (32-bit FNV-1a), so that a PVC's preference
+ * does not depend on which other nodes exist.
+ */
 static uint32_t rank_node(const char *uid, const char *name)
 {
     uint32_t hash = 2166136261u;
@@ -349,7 +361,8 @@ static uint32_t rank_node(const char *uid, const char *name)
         hash = (hash ^ (uint8_t)*s) * 16777619u;
     for (const char *s = uid; *s; s++)
         hash = (hash ^ (uint8_t)*s) * 16777619u;
-    hash = (hash ^ hash >> 16) * 0x85ebca6bu; /* its high bits are those that count */
+    /* Mix well, since the high bits decide the order. */
+    hash = (hash ^ hash >> 16) * 0x85ebca6bu;
     return hash ^ hash >> 13;
 }
 
@@ -358,7 +371,9 @@ struct candidate {
     struct dc_node_rank rank;
 };
 
-/* By rank; then those behind `after`, in a round; then by the claim's own order, or by name. */
+/*
+ * Compares nodes by rank, then round-robin from `needs->after`, and finally by hash or by name.
+ */
 static bool is_better(const struct dc_node_needs *needs, const struct candidate *a,
                       const struct candidate *best)
 {
@@ -395,7 +410,10 @@ static void add_same_key(const json_t *object, struct dc_keys *ret)
     dc_keys_add(ret, NULL, DC_ANY_NODE);
 }
 
-/* Only a node that is full wakes the entry when one of its attachments changes. */
+/*
+ * Checks for a free attachment slot. Only if the node is full, repeats the check through
+ * `view`, so that a change in its attachments triggers a reconcile.
+ */
 static bool has_slot_or_follow(struct dc_view *view, struct dc_view *quiet, const char *driver,
                                const char *node)
 {
@@ -403,8 +421,9 @@ static bool has_slot_or_follow(struct dc_view *view, struct dc_view *quiet, cons
 }
 
 /*
- * What is read of each node is read through a view that wakes nobody, and the entry depends on all agents and CSINodes
- * instead: otherwise each of thousands of claims would remember each node.
+ * Per-node lookups use a separate view that records no dependencies, and the caller depends on
+ * all agents and CSINodes as a whole. Otherwise, each of thousands of PVCs would track every
+ * node.
  */
 const char *dc_choose_node(struct dc_view *view, const struct dc_node_needs *needs)
 {

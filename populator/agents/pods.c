@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/pods.c - reads pods and the Events about them. Pod v1, Kubernetes API reference v1.36. */
+/*
+ * agents/pods.c - reads pods and the Events about them. Pod v1, Kubernetes API reference v1.36.
+ */
 #include "agents/pods.h"
 
 #include <stdint.h>
@@ -52,7 +54,10 @@ bool dc_agent_pod_ready(const json_t *pod, struct dc_agent_pod *ret)
     return true;
 }
 
-/* One that runs listens soon: what comes before that is tried again, which costs less than probes. */
+/*
+ * Workers have no readiness probe. A running worker listens almost at once, and retrying an
+ * early call is cheaper than probing.
+ */
 bool dc_worker_pod_runs(const json_t *pod, struct dc_agent_pod *ret)
 {
     const json_t *status = dc_find_worker_status(pod);
@@ -85,7 +90,10 @@ static void add_node_keys(const json_t *pod, const char *group, struct dc_keys *
     dc_keys_add(ret, group, dc_json_str(pod, "spec.nodeName"));
 }
 
-/* A pod can be in both groups: a DaemonSet that joins a bundle cannot change its selector. */
+/*
+ * Indexes an agent under Decant's own agents, its vendor bundle, or both. Both can apply,
+ * because a DaemonSet that joins a bundle cannot change its selector.
+ */
 static void add_agent_keys(const json_t *pod, struct dc_keys *ret)
 {
     char bundle[DC_BUNDLE_SIZE];
@@ -162,7 +170,7 @@ const json_t *dc_worker_pod(struct dc_view *view, const char *name)
     return dc_is_worker(view->config, pod) ? pod : NULL;
 }
 
-/* --- The claims of any pod --- */
+/* --- The PVCs that a pod uses --- */
 
 bool dc_pod_runs(const json_t *pod)
 {
@@ -195,7 +203,10 @@ static bool awaits_node(const json_t *pod)
     return !has_node(pod) && !dc_json_is_deleting(pod);
 }
 
-/* list: which of those that runtime/frame/cached_pod.c gives to each pod has to name the claim. */
+/*
+ * Returns a pod that satisfies `counts` and has the PVC in the array at the path `list`.
+ * runtime/frame/cached_pod.c adds these arrays to cached pods.
+ */
 static const json_t *find_pod(struct dc_view *view, const char *ns, const char *claim,
                               bool (*counts)(const json_t *pod), const char *list)
 {
@@ -230,7 +241,10 @@ const json_t *dc_pod_awaits_node(struct dc_view *view, const char *ns, const cha
 
 /* --- Events --- */
 
-/* Others are in the objects' own status, or pass. */
+/*
+ * Selects the events worth reporting. Other failures are transient, or appear in the object's
+ * status.
+ */
 static bool is_problem(const json_t *event)
 {
     static const char *const reasons[] = {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/pods.h - what pods say: where an agent or a worker listens, and which claims a pod uses. */
+/* agents/pods.h - finds the addresses of agent and worker pods, and the pods that use a PVC. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -8,55 +8,80 @@
 #include "runtime/frame/view.h"
 #include "runtime/storage/bundle.h"
 
-/* What an agent's Pod says. Borrowed from it. */
+/* The endpoint of an agent or worker. The strings point into `pod`. */
 struct dc_agent_pod {
     const char *node, *address;
     int port;
-    const char
-        *hidden_uid; /* of a worker: its certificate is for that hidden claim; NULL: an agent */
+    /*
+     * For a worker, the UID of the temporary PVC that its certificate is for. NULL for an
+     * agent.
+     */
+    const char *hidden_uid;
     const json_t *pod;
 };
-/* False: not ready, going, or not (yet) told where it is. */
+/*
+ * Gets an agent's endpoint. Returns false if the pod is not ready, is terminating, or has no
+ * address.
+ */
 bool dc_agent_pod_ready(const json_t *pod, struct dc_agent_pod *ret);
-/* The same of a worker's; false also: its container does not run. */
+/*
+ * Gets a worker's endpoint. Returns false if its container is not running, or if the pod is
+ * terminating or has no address.
+ */
 bool dc_worker_pod_runs(const json_t *pod, struct dc_agent_pod *ret);
-/* By its labels and its namespace. NULL is allowed. */
+/* Recognises a pod of Decant's DaemonSet by its label and namespace. `pod` may be NULL. */
 bool dc_is_own_agent(const struct dc_runtime_config *config, const json_t *pod);
 bool dc_is_worker(const struct dc_runtime_config *config, const json_t *pod);
-/* Also a pod that only says it is of a bundle: ask dc_is_agent() before calling it. */
+/*
+ * Also accepts any pod with a bundle label, which users can set. Check dc_is_agent() before
+ * connecting to the pod.
+ */
 bool dc_may_be_agent(const struct dc_runtime_config *config, const json_t *pod);
 bool dc_may_be_ready_agent(const struct dc_runtime_config *config, const json_t *pod);
 
-/* Our pod of this name in the hidden namespace; NULL: there is none. */
+/* Returns Decant's worker pod with this name in the volumes namespace, or NULL. */
 const json_t *dc_worker_pod(struct dc_view *view, const char *name);
-/* The pods of the ready agents of a bundle, an array. NULL is DC_OWN_AGENTS, also below. */
+/*
+ * Returns an array of a bundle's ready agent pods. A NULL `bundle` means Decant's own agents.
+ */
 const json_t *dc_ready_agents(struct dc_view *view, const char *bundle);
-/* The agents on a node, or on DC_ANY_NODE. ready: only those that are. */
+/* Pass this as the node to count the agents on all nodes. */
 #define DC_ANY_NODE "*"
 size_t dc_count_agents(struct dc_view *view, const char *bundle, const char *node, bool ready);
-/* The ready agent on node; false: none. */
+/* Gets the endpoint of the ready agent on `node`. Returns false if there is none. */
 bool dc_agent_pod_on(struct dc_view *view, const char *bundle, const char *node,
                      struct dc_agent_pod *ret);
 
-/* Whether it has, or may have, volumes mounted: on a node, and not ended. */
+/*
+ * Returns whether the pod is scheduled and has not finished, and so may have volumes mounted.
+ */
 bool dc_pod_runs(const json_t *pod);
-/* The next claim that it uses behind *at (from 0), or DC_ANY_CLAIM; NULL: no more. */
+/*
+ * Iterates over the names of a pod's PVCs, which may include DC_ANY_CLAIM. Start with `*at` at
+ * 0. Returns NULL at the end.
+ */
 const char *dc_pod_claim(const json_t *pod, size_t *at);
 /*
- * A pod on a node that uses the claim; NULL: there is none. ended: also one that has ended, of which kubelet
- * may still have volumes to unmount.
+ * Returns a scheduled pod that uses the PVC, or NULL. With `ended`, finished pods count too,
+ * since the kubelet may not have unmounted their volumes yet.
  */
 const json_t *dc_pod_of_claim(struct dc_view *view, const char *ns, const char *claim,
                               bool ended);
-/* The same, of pods that have not ended and can write to it. */
+/* Returns a scheduled, unfinished pod that can write to the PVC, or NULL. */
 const json_t *dc_pod_writing_claim(struct dc_view *view, const char *ns, const char *claim);
 
-/* A pod that uses the claim and has no node yet, or NULL. */
+/* Returns an unscheduled pod that uses the PVC, or NULL. */
 const json_t *dc_pod_awaits_node(struct dc_view *view, const char *ns, const char *claim);
 
-/* Events of the hidden namespace say why a volume or a pod waits. What the latest about an object says; "": there is none. */
+/*
+ * Returns the message of the latest failure event about a PVC or pod in the volumes namespace,
+ * or "".
+ */
 const char *dc_latest_problem(struct dc_view *view, const json_t *object);
-/* The reason of those with the driver's VolumeCondition: external-health-monitor, pkg/csi-handler/pv_checker.go. */
+/*
+ * The event reason for an abnormal CSI VolumeCondition (external-health-monitor,
+ * pkg/csi-handler/pv_checker.go).
+ */
 #define DC_VOLUME_ABNORMAL "VolumeConditionAbnormal"
-/* How often Events with this reason have told of a problem with it. */
+/* Returns how often a failure event with this reason has occurred for the object. */
 unsigned dc_count_problems(struct dc_view *view, const json_t *object, const char *reason);

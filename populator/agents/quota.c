@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/quota.c - collects the limits that apply to a PVC, and charges the other PVCs to them. */
+/*
+ * agents/quota.c - collects the limits that apply to a PVC, and charges the other PVCs to them.
+ */
 #include "agents/quota.h"
 
 #include <stdio.h>
@@ -65,7 +67,7 @@ static const char *const unit_names[] = {
     [CLAIMS] = "persistentvolumeclaims", [BYTES] = "requests.storage"};
 
 struct resource {
-    const char *class; /* NULL: all StorageClasses. */
+    const char *class; /* NULL means all StorageClasses. */
     enum unit unit;
 };
 
@@ -95,7 +97,10 @@ static const char *get_limit_text(const json_t *quota, struct resource r)
     return json_string_value(json_object_get(dc_json_at(quota, "spec.hard"), key));
 }
 
-/* Returns false without memory. */
+/*
+ * Collects the ResourceQuota limits on `resources` that apply to the PVC. Returns false if out
+ * of memory.
+ */
 static bool find_limits(struct dc_view *v, const json_t *claim,
                         const struct resource *resources, size_t n, struct limits *ret)
 {
@@ -123,7 +128,9 @@ static uint64_t get_request(const json_t *claim)
     return dc_json_quantity(claim, "spec.resources.requests.storage");
 }
 
-/* With what a restore has added to its request, or is adding. */
+/*
+ * Returns the size to charge for a PVC, including any space that a restore adds to its request.
+ */
 static uint64_t find_size(struct dc_view *v, const json_t *claim)
 {
     char name[DC_HIDDEN_CLAIM_NAME_SIZE];
@@ -138,7 +145,10 @@ static uint64_t find_size(struct dc_view *v, const json_t *claim)
     return DC_MAX(given, get_request(claim));
 }
 
-/* A PVC of a front class counts for that class and for the one behind it. */
+/*
+ * Returns whether the PVC uses this StorageClass, directly or through a front class that
+ * delegates to it.
+ */
 static bool counts_for_class(struct dc_view *v, const json_t *claim, const char *class)
 {
     const char *real = dc_claim_class_name(v, claim);
@@ -168,7 +178,7 @@ static void charge_claim(struct dc_view *v, struct limits *limits, const json_t 
     }
 }
 
-/* Returns NULL if the PVC fits with a PV of this size. */
+/* Returns a limit that the PVC would exceed with a PV of this size, or NULL. */
 static const struct limit *find_exceeded(struct dc_view *v, const struct limits *limits,
                                          const json_t *claim, uint64_t bytes)
 {
@@ -226,9 +236,11 @@ bool dc_quota_allows_size(struct dc_view *v, const json_t *claim, uint64_t bytes
            is_listed(v, DC_KUBE_LIMITRANGE);
 }
 
-/* --- Front classes --- */
+/* --- Front classes, which delegate provisioning to another StorageClass --- */
 
-/* Whether Kubernetes counts the PVC, or it has a volume, or a temporary PVC holds one for it. */
+/*
+ * Whether Kubernetes counts the PVC, or it has a volume, or a temporary PVC holds one for it.
+ */
 static bool uses_storage(struct dc_view *v, const json_t *claim, const char *class)
 {
     return dc_json_text_is(claim, "spec.storageClassName", class) ||
@@ -246,8 +258,9 @@ static int compare_age(const void *left, const void *right)
 }
 
 /*
- * Older PVCs that wait and fit are charged too. PVCs that are reconciled at the same time then
- * agree on which of them gets the remaining room. Returns false without memory.
+ * Charges the PVCs that use storage, and older pending PVCs that fit. PVCs that are reconciled
+ * at the same time thus agree on which gets the remaining quota. Returns false if out of
+ * memory.
  */
 static bool charge_earlier_claims(struct dc_view *v, const json_t *claim, const char *class,
                                   struct limits *limits)

@@ -34,7 +34,10 @@ static bool is_encrypted(const json_t *class)
     return dc_parameter_is_on(dc_class_parameter(class, "encrypted"));
 }
 
-/* Without a Secret on the node, "encrypted" is the storage's own matter, as with EBS. */
+/*
+ * Returns whether two StorageClasses use the same encryption keys. "encrypted" matters only
+ * with a node Secret; otherwise the storage encrypts transparently, as EBS does.
+ */
 static bool have_same_keys(const json_t *a, const json_t *b)
 {
     for (size_t i = 0; i < DC_LEN(node_secrets); i++) {
@@ -46,7 +49,10 @@ static bool have_same_keys(const json_t *a, const json_t *b)
     return agree_on(a, b, "encryptionKMSID");
 }
 
-/* The same comparison for a PV whose class is gone. A template cannot be compared. */
+/*
+ * Compares a StorageClass's encryption settings with a PV whose own class is gone. Templated
+ * Secret names never match.
+ */
 static bool matches_volume(const json_t *class, const json_t *volume)
 {
     const bool has_luks =
@@ -62,7 +68,10 @@ static bool matches_volume(const json_t *class, const json_t *volume)
     return true;
 }
 
-/* A class can be deleted, and created again with other parameters. */
+/*
+ * Returns the PV's StorageClass, or NULL if it was deleted or was recreated with other
+ * encryption settings.
+ */
 static const json_t *find_own_class(struct dc_view *view, const json_t *volume)
 {
     const json_t *class = dc_class_of(view, volume);
@@ -146,7 +155,10 @@ const json_t *dc_scratch_classes(struct dc_view *view, const struct dc_scratch_s
         else if (is_first && source->is_snapshot)
             last_resort = class;
     }
-    /* Its PV is kept and reported, which is better than refusing the snapshot. */
+    /*
+     * Fall back to a class with Retain. Leaving a PV behind and reporting it is better than
+     * rejecting the snapshot.
+     */
     if (last_resort && json_array_size(usable) == 0)
         (void)json_array_append(usable, last_resort);
     return dc_view_hold(view, usable);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/settings.h - which CSI drivers agents may call, which registries they may read without TLS, and where logins come from. */
+/*
+ * agents/settings.h - the controller's options for CSI drivers, plain HTTP registries and token
+ * services.
+ */
 #pragma once
 #include <stdbool.h>
 #include <string.h>
@@ -9,9 +12,9 @@
 
 /* Options of decant-controller. */
 struct dc_agent_settings {
-    bool listed_only; /* agents call no other drivers than direct_drivers */
+    bool listed_only; /* Agents may call only the CSI drivers in `direct_drivers`. */
     struct dc_opt_list direct_drivers;
-    struct dc_opt_list plain_registries; /* that may be read without TLS */
+    struct dc_opt_list plain_registries; /* Registries that may be read without TLS. */
     struct dc_token_services token_services;
 };
 

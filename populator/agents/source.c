@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/source.c - checks the spec of a source, and describes it to an agent. Field names: deploy/crds/imports.yaml. */
+/*
+ * agents/source.c - validates a source's spec, and converts it into a gRPC message. The fields
+ * are defined in deploy/crds/imports.yaml.
+ */
 #include "agents/source.h"
 
 #include <stdio.h>
@@ -18,7 +21,7 @@
 #include "rpc/rpc.h"
 #include "runtime/schedule/schedule.h"
 
-/* A call also describes the volume. */
+/* Leave space in the request for the description of the volume. */
 #define MESSAGE_MAX (DC_RPC_MAX_MESSAGE - 16u * 1024)
 
 static bool has_files(const json_t *spec)
@@ -31,13 +34,13 @@ bool dc_source_is_tree(const json_t *spec)
     return has_files(spec) || dc_json_text_is(spec, "contentType", "archive");
 }
 
-/* Agents take a url with blanks and line breaks around it. */
+/* Skips leading whitespace, which agents tolerate in a URL. */
 static const char *without_blanks(const char *url)
 {
     return url + strspn(url, " \t\r\n");
 }
 
-/* "http://user:password@host/": it would be shown in Events and logs. */
+/* Detects "http://user:password@host/", which would leak the password into events and logs. */
 static bool has_userinfo(const char *url)
 {
     const char *host = strstr(url, "://");
@@ -54,7 +57,7 @@ static int check_scheme(const json_t *spec, const struct dc_import_kind *kind,
 
     if (dc_starts_with(url, kind->schemes[0]) || (second && dc_starts_with(url, second)))
         return 0;
-    /* No more of the url is shown, since a password may follow. */
+    /* Show only the start of the URL, since a password may follow. */
     return dc_fail(err, DC_BAD_INPUT, 0, "%s.url begins with \"%.*s\": expected %s%s%s",
                    kind->field, (int)DC_MIN(strcspn(url, ":/?#@"), (size_t)8), url,
                    kind->schemes[0], second ? " or " : "", second ? second : "");
@@ -83,7 +86,9 @@ static int check_http(const json_t *http, struct dc_err *err)
     return 0;
 }
 
-/* What an Import and an Upload have alike, and only a claim of the other volumeMode can have. */
+/*
+ * Validates contentType and deviceNodes of an Import or Upload against the PVC's volume mode.
+ */
 static int check_content(const json_t *spec, bool block, struct dc_err *err)
 {
     const char *content = dc_json_text_or_empty(spec, "contentType");
@@ -130,7 +135,7 @@ static int make_bucket_url(const json_t *spec, char ret[DC_OBJECT_URL], struct d
 {
     const char *url = dc_json_text_or_empty(dc_import_source(spec), "url");
 
-    /* An agent takes the url of any object beside the folders of the backups. */
+    /* The agent expects the URL of an arbitrary object directly under the backups' prefix. */
     if (dc_import_has(spec, DC_IMPORT_CHOOSES)) {
         dc_autojson json_t *mark = dc_recovery_join_url(url, "backups");
 
@@ -194,7 +199,10 @@ static int check_key(const json_t *spec, const struct dc_import_kind *kind, stru
     return 0;
 }
 
-/* The agent checks the url of a hub, the patterns and the modes, when it lists the files. */
+/*
+ * Validates an Import with contentType files. The agent checks hub URLs, pattern syntax and
+ * modes when it lists the files.
+ */
 static int check_files(const json_t *spec, const struct dc_import_kind *kind, bool block,
                        struct dc_err *err)
 {
@@ -334,7 +342,11 @@ bool dc_source_is_single_request(const json_t *spec)
     return dc_json_bool(spec, "http.singleRequest");
 }
 
-/* What follows other schemes is a bucket or an owner; "docker://fedora:40" is an image. */
+/*
+ * Returns whether a URL has a host name without dots. Outside HTTP and NBD, a name counts as a
+ * host only with a port and a path: "docker://fedora:40" is an image, and other schemes start
+ * with a bucket or an owner.
+ */
 static bool has_short_host(const char *text)
 {
     const char *url = without_blanks(text), *host = strstr(url, "://");
@@ -368,14 +380,15 @@ bool dc_source_names_service(const json_t *spec)
 
 static char *empty_if_null(const char *s)
 {
-    /* protobuf-c has no const; the message is only packed. */
+    /* protobuf-c fields are not const, but the message is only serialised. */
     return (char *)(uintptr_t)(s ? s : "");
 }
 
 void dc_source_message_copy(const Decant__V1alpha1__Volume *volume, struct dc_source_message *m)
 {
     decant__v1alpha1__volume_source__init(&m->volume);
-    m->volume.volume = (Decant__V1alpha1__Volume *)(uintptr_t)volume; /* only packed */
+    /* Dropping const is safe, because the message is only serialised. */
+    m->volume.volume = (Decant__V1alpha1__Volume *)(uintptr_t)volume;
     m->source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_VOLUME;
     m->source.volume = &m->volume;
     m->content = DECANT__V1ALPHA1__CONTENT_TYPE__KUBEVIRT;
@@ -426,7 +439,10 @@ static void connection_message(const json_t *spec, const struct dc_credentials *
     const bool skips = dc_json_bool(spec, "http.insecureSkipVerify") ||
                        is_insecure(hosts, dc_json_str(spec, "registry.url"));
 
-    /* No other source gets the namespace, so that fills of several can share its download. */
+    /*
+     * Send the namespace only if the host name needs it, so that other downloads can be shared
+     * between namespaces.
+     */
     const char *ns = hosts && names_short_host(spec) ? hosts->ns : NULL;
 
     if (!proxy && !skips && !ns)
@@ -447,7 +463,8 @@ static void registry_message(const json_t *registry, const struct dc_credentials
 {
     const char *url = dc_json_text_or_empty(registry, "url");
     const struct dc_image_choice choice = choice_of(registry);
-    struct dc_err checked = {0}; /* by dc_source_check(); an agent refuses what is not */
+    /* Ignored: dc_source_check() has validated the URL, and the agent does so again. */
+    struct dc_err checked = {0};
 
     decant__v1alpha1__registry_source__init(&m->registry);
     m->source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_REGISTRY;
@@ -473,7 +490,10 @@ static Decant__V1alpha1__FileStat *stat_message(const json_t *from,
     return to;
 }
 
-/* With content types of its own, which an agent that would guess refuses. What does not go together, agents refuse too. */
+/*
+ * Converts spec.exact. It has separate content types, so that an older agent rejects the
+ * request instead of guessing the format. The agent also rejects invalid combinations.
+ */
 static void exact_message(const json_t *exact, struct dc_source_message *m)
 {
     const char *compression = dc_json_str(exact, "compression"),
@@ -503,7 +523,10 @@ static size_t list_patterns(const json_t *patterns, char *ret[DC_MAX_PATTERNS])
     return n;
 }
 
-/* With a content type of its own, which an agent that would take the source for a disk refuses. */
+/*
+ * Converts spec.files. File trees have a separate content type, so that an older agent rejects
+ * the request instead of writing a disk.
+ */
 static void files_message(const json_t *spec, struct dc_source_message *m)
 {
     const json_t *files = json_object_get(spec, "files");
@@ -533,7 +556,8 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
                        const struct dc_server_settings *plain, struct dc_source_message *m)
 {
     const json_t *source = dc_import_source(spec);
-    struct dc_err checked = {0}; /* by dc_source_check(); an agent refuses what is not */
+    /* Ignored: dc_source_check() has validated the URL, and the agent does so again. */
+    struct dc_err checked = {0};
     const json_t *item;
     size_t i;
 
@@ -546,7 +570,8 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
         exact_message(json_object_get(spec, "exact"), m);
     if (has_files(spec) || (dc_source_is_tree(spec) && json_object_get(spec, "files")))
         files_message(spec, m);
-    if (!source) /* folders, or a source that the caller sets; agents refuse a message without one */
+    /* The caller adds spec.folders or another source. Agents reject a message that has none. */
+    if (!source)
         return;
     connection_message(spec, c, plain, m);
     if (dc_import_has(spec, DC_IMPORT_IMAGE)) {
@@ -564,7 +589,8 @@ void dc_source_message(const json_t *spec, const struct dc_credentials *c,
     m->source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_HTTP;
     m->source.http = &m->http;
     m->http.url = empty_if_null(dc_json_str(source, "url"));
-    if (!dc_import_has(spec, DC_IMPORT_FILE)) /* agents find the kind by the first letters */
+    /* Agents detect the type of source from the URL's first characters. */
+    if (!dc_import_has(spec, DC_IMPORT_FILE))
         m->http.url = empty_if_null(without_blanks(m->http.url));
     if (dc_import_has(spec, DC_IMPORT_BUCKET)) {
         (void)make_bucket_url(spec, m->object, &checked);
@@ -618,8 +644,8 @@ void dc_source_message_folders(const json_t *spec, const struct dc_credentials *
 
         login.proxy_ca_pem = c->proxy_ca_pem;
         storage->source[i] = (struct dc_source_message){0};
-        dc_source_message(own, &login, plain,
-                          &storage->source[i]); /* of NULL, one that agents refuse */
+        /* If `own` is NULL, this builds a message without a source, which agents reject. */
+        dc_source_message(own, &login, plain, &storage->source[i]);
         decant__v1alpha1__folder__init(folder);
         folder->name = empty_if_null(dc_json_str(own, "name"));
         folder->source = &storage->source[i].source;

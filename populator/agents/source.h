@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/source.h - checks the spec of a source, and describes it to an agent. */
+/*
+ * agents/source.h - validates a source's spec, and converts it into a gRPC message for an
+ * agent.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -14,30 +17,45 @@
 #include "registry/reference.h"
 
 /*
- * Whether this version can use the spec of a source of that kind ("Import", ...) for a claim of
- * this volumeMode: DC_BAD_INPUT or DC_UNSUPPORTED say why not, naming the field. What the API server's validation has refused before is refused here again: an older
- * CRD may be installed.
+ * Validates the spec of an Import, Upload or Clone for a PVC of the given volume mode. Fails
+ * with DC_BAD_INPUT or DC_UNSUPPORTED, and mentions the field. This repeats the CRD's
+ * validation, because an older CRD may be installed.
  */
 int dc_source_check(const char *kind, const json_t *spec, bool block, struct dc_err *err);
 
-/* Whether it fills a file system with files, and not with a disk. */
+/* Returns whether the source provides files for a file system rather than a disk image. */
 bool dc_source_is_tree(const json_t *spec);
 
-/* Whether the container runtime of a node is to pull its image, for a pod there that fills. */
+/*
+ * Returns whether the node's container runtime pulls the image (pullMethod: node) for a worker
+ * pod.
+ */
 bool dc_source_node_pulls(const json_t *spec);
 
-/* Whether its URL may be a one-time link, which only the fill may request. */
+/*
+ * Returns whether the URL may be a one-time link, which must not be requested before the
+ * download.
+ */
 bool dc_source_is_single_request(const json_t *spec);
 
-/* Whether it has a host without dots, and so means another server in each namespace. */
+/*
+ * Returns whether the source has a host name without dots, which means a different Service in
+ * each namespace.
+ */
 bool dc_source_names_service(const json_t *spec);
 
-/* An item of spec.folders as the spec of an Import, which shares its members. NULL: out of memory. */
+/*
+ * Returns an Import spec that is a shallow copy of an entry in spec.folders, or NULL if out of
+ * memory.
+ */
 json_t *dc_folder_spec_new(const json_t *folder);
 
 #define DC_MAX_PATTERNS 32
 
-/* The message for an agent, borrowing from spec and credentials. Storage for it is in *m. */
+/*
+ * Storage for a Source message and its submessages. Its strings point into the spec and the
+ * credentials.
+ */
 struct dc_source_message {
     Decant__V1alpha1__Source source;
     Decant__V1alpha1__ContentType content;
@@ -57,20 +75,23 @@ struct dc_source_message {
     char *include[DC_MAX_PATTERNS], *exclude[DC_MAX_PATTERNS];
     char owner[48];
 };
-/* In m: a copy of that volume. */
+/* Sets the message's source to a volume on the same node. */
 void dc_source_message_copy(const Decant__V1alpha1__Volume *volume,
                             struct dc_source_message *m);
-/* The same of one that is exported. */
+/* Sets the message's source to a volume that another agent or worker serves. */
 void dc_source_message_remote(Decant__V1alpha1__RemoteSource *remote,
                               struct dc_source_message *m);
-/* What an administrator says of servers: registries that are read without TLS, "HOST[:PORT]", and proxies. */
+/* The administrator's settings for proxies and for registries without TLS. */
 struct dc_server_settings {
-    const struct dc_opt_list *given; /* by option */
-    /* The CDIConfig, or NULL. It repeats what is in the CDI object, which only an administrator may write. */
+    /* The registries without TLS from the command line, as "HOST[:PORT]". */
+    const struct dc_opt_list *given;
+    /*
+     * The CDIConfig, or NULL. It mirrors the CDI object, which only administrators can modify.
+     */
     const json_t *config;
-    const char *ns; /* of the source, in which a host without dots is a Service; NULL: none */
+    const char *ns; /* The namespace in which host names without dots are Services, or NULL. */
 };
-/* plain: NULL: none. */
+/* Builds the Source message for a validated spec. `plain` may be NULL. */
 void dc_source_message(const json_t *spec, const struct dc_credentials *c,
                        const struct dc_server_settings *plain, struct dc_source_message *m);
 
@@ -79,9 +100,12 @@ struct dc_folder_messages {
     struct dc_source_message source[DC_FOLDERS_MAX];
     Decant__V1alpha1__Folder folder[DC_FOLDERS_MAX], *list[DC_FOLDERS_MAX];
 };
-/* Add them to m, which dc_source_message() has made of the same spec; nothing if it has none. */
+/*
+ * Adds the entries of spec.folders, if any, to a message that dc_source_message() built from
+ * the same spec.
+ */
 void dc_source_message_folders(const json_t *spec, const struct dc_credentials *c,
                                const struct dc_server_settings *plain,
                                struct dc_folder_messages *storage, struct dc_source_message *m);
-/* DC_BAD_INPUT: m is too large for a call. */
+/* Fails with DC_BAD_INPUT if the message is too large for a gRPC call. */
 int dc_source_message_check(const struct dc_source_message *m, struct dc_err *err);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * agents/token_services.c - finds the token service of a store.
+ * agents/token_services.c - finds the token service for an object store.
  *
- * A user chooses the url of a source, and with it who sees the login. So a login is only made for a store that is named together
- * with its service.
+ * Users choose a source's URL, and thus the server that sees the credentials. Credentials are
+ * therefore issued only for stores that the administrator has paired with a token service.
  */
 #include "agents/token_services.h"
 
@@ -65,7 +65,7 @@ static const char *url_of(const char *item)
     return equals ? equals + 1 : item;
 }
 
-/* Behind the scheme; NULL: it has none that will do. */
+/* Returns the part of a URL after http:// or https://, or NULL for any other scheme. */
 static const char *host_of(const char *url)
 {
     return dc_starts_with(url, "https://") || dc_starts_with(url, "http://")
@@ -93,7 +93,7 @@ static int check_s3(const char *item, struct dc_err *err)
     return dc_url_parse(service, &url, err);
 }
 
-/* On GKE tokens are for the pool; elsewhere for the provider. */
+/* Derives the token audience: the workload identity pool on GKE, and the provider elsewhere. */
 static int find_google_audience(const char *provider, char ret[DC_AUDIENCE_SIZE],
                                 struct dc_err *err)
 {
@@ -127,7 +127,7 @@ int dc_token_services_check(const struct dc_token_services *s, struct dc_err *er
     return s->google ? find_google_audience(s->google, audience, err) : 0;
 }
 
-/* --- The service of a source --- */
+/* --- Finding a source's token service --- */
 
 const char *dc_source_account(const json_t *spec)
 {
@@ -147,7 +147,10 @@ bool dc_source_has_account(const json_t *spec)
     return dc_source_account(spec) != NULL;
 }
 
-/* origin NULL: Amazon's store. */
+/*
+ * Returns whether an --s3-token-service entry applies to the store at `origin`. NULL means
+ * Amazon S3.
+ */
 static bool is_for_store(const char *item, const char *origin)
 {
     const size_t len = strcspn(item, "=");

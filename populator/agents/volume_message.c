@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/volume_message.c - describes a PersistentVolume (v1, Kubernetes API reference v1.36) to an agent. */
+/*
+ * agents/volume_message.c - describes a PersistentVolume (v1, Kubernetes API reference v1.36)
+ * to an agent.
+ */
 #include "agents/volume_message.h"
 
 #include <stdlib.h>
@@ -10,13 +13,16 @@
 #include "kube/object.h"
 #include "runtime/names.h"
 
-/* protobuf-c has no const; the message is only packed. */
+/* protobuf-c fields are not const, but the message is only serialised. */
 static char *borrow_text(const char *s)
 {
     return (char *)(uintptr_t)(s ? s : "");
 }
 
-/* All maps of text to text are the same messages to protobuf-c, under different names. */
+/*
+ * protobuf-c gives the entries of all string-to-string maps the same layout, so one type serves
+ * for all.
+ */
 typedef Decant__V1alpha1__Volume__VolumeContextEntry entry_t;
 
 struct map {
@@ -25,7 +31,7 @@ struct map {
     entry_t ***entries;
 };
 
-/* As many as there are fields of this message of type map. */
+/* The number of map fields in the Volume message. */
 #define MAPS 5
 static void maps_of(Decant__V1alpha1__Volume *v, struct map ret[MAPS])
 {
@@ -70,7 +76,7 @@ static int add_texts(const struct map *m, const json_t *texts, struct dc_err *er
     return 0;
 }
 
-/* What kubelet would say of the pod that uses the volume: here it is the agent's. */
+/* Adds the podInfoOnMount keys as the kubelet would, using the agent's pod. */
 static int add_pod(const struct map *m, const json_t *pod, struct dc_err *err)
 {
     static const struct {
@@ -138,7 +144,10 @@ int dc_volume_message(const struct dc_volume_objects *objects, struct dc_volume_
     decant__v1alpha1__volume__init(v);
     (void)dc_parse_quantity(
         dc_json_text_or_empty(objects->claim, "spec.resources.requests.storage"), &capacity);
-    /* Requests need a driver and a handle, though a worker pod has its volume from kubelet. */
+    /*
+     * A request must have a driver and a handle, so use placeholders for a non-CSI PV. The
+     * kubelet mounts those for a worker pod.
+     */
     v->driver = borrow_text(csi ? dc_json_str(csi, "driver") : "none");
     v->volume_handle = borrow_text(csi ? dc_json_str(csi, "volumeHandle") : dc_name(volume));
     v->pv_name = borrow_text(dc_json_str(volume, "metadata.name"));

@@ -5,22 +5,29 @@
 #include "decant/err.h"
 #include "proto/decant.pb-c.h"
 
-/* What the message is made of. Borrowed; all but volume and claim may be NULL. */
+/*
+ * The objects from which a Volume message is built. All except `volume` and `claim` may be
+ * NULL.
+ */
 struct dc_volume_objects {
     const json_t *volume, *claim;
-    const json_t *attachment; /* whose metadata the driver's node plugin wants */
-    const json_t *driver;     /* its CSIDriver */
-    const json_t *pod;        /* the agent's, for drivers that ask for one (podInfoOnMount) */
-    const json_t *stage, *publish; /* secrets: objects of texts */
-    bool temporary;                /* made from a snapshot, only to be read by us */
+    /* The VolumeAttachment, which provides the CSI publish context. */
+    const json_t *attachment;
+    const json_t *driver;          /* The CSIDriver object. */
+    const json_t *pod;             /* The agent's pod, for drivers with podInfoOnMount. */
+    const json_t *stage, *publish; /* The CSI node secrets, as JSON string maps. */
+    bool temporary; /* The volume was restored from a snapshot only for Decant to read. */
 };
 
-/* Borrows from the parts; the arrays in it are owned: dc_volume_message_done(). */
+/*
+ * A Volume message whose strings point into Kubernetes objects. Free its arrays with
+ * dc_volume_message_done().
+ */
 struct dc_volume_message {
     Decant__V1alpha1__Volume volume;
 };
 
-/* DC_UNSUPPORTED: not a CSI volume. DC_NO_MEMORY. */
+/* Builds the Volume message for a PV. Fails only with DC_NO_MEMORY. */
 int dc_volume_message(const struct dc_volume_objects *objects, struct dc_volume_message *ret,
                       struct dc_err *err);
 void dc_volume_message_done(struct dc_volume_message *m);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * agents/worker.c - builds worker pods and their Secrets. Pod and PodTemplate v1, Kubernetes API reference v1.36.
+ * agents/worker.c - builds worker pods and their Secrets (Kubernetes API reference v1.36).
  *
- * The administrator's template says what a cluster wants of pods: image, resources, priority, where
- * they run. What makes it a worker is put on top: the claim, the certificate, who it runs as. Pod
- * Security's level "restricted" is kept but where a volume cannot be written so: a block device is
- * root's unless the container runtime gives it away, and owners of unpacked files are for root to set.
+ * The administrator's PodTemplate provides the image, resources, priority and placement. This
+ * file adds the PVC, the certificate and the security context. Pods meet the "restricted" Pod
+ * Security level unless they need root: block devices belong to root unless the container
+ * runtime changes their owner, and only root can set the owners of files.
  */
 #include "agents/worker.h"
 
@@ -28,10 +28,10 @@
 #define TLS_DIR     "/etc/decant/tls"
 #define BLOCK_PATH  "/dev/decant-volume"
 #define VOLUME_PATH "/volume"
-/* What is copied. */
+/* Where a clone's source volume appears in the container. */
 #define SOURCE_BLOCK "/dev/decant-source"
 #define SOURCE_PATH  "/source"
-/* Volumes of several claims, each by its hidden claim's UID. */
+/* A worker for several PVCs has its volumes here, each named by its temporary PVC's UID. */
 #define BLOCKS_PATH  "/dev/decant-volumes"
 #define VOLUMES_PATH "/volumes"
 
@@ -65,9 +65,12 @@ void dc_worker_hash(const json_t *template, char ret[DC_WORKER_HASH_SIZE])
         (void)snprintf(ret, DC_WORKER_HASH_SIZE, "%.16s", hex);
 }
 
-/* --- Building JSON; false: no memory --- */
+/* --- JSON helpers --- */
 
-/* What the template says of it stays. */
+/*
+ * Sets a key unless the PodTemplate has set it. Takes ownership of `value`, and returns false
+ * if out of memory.
+ */
 static bool set_default(json_t *object, const char *key, json_t *value)
 {
     if (!json_object_get(object, key))
@@ -76,7 +79,10 @@ static bool set_default(json_t *object, const char *key, json_t *value)
     return true;
 }
 
-/* Of an Upload: by this name decant-gateway finds the pod and knows it. */
+/*
+ * Gets the host name by which decant-gateway finds and authenticates an Upload's worker.
+ * Returns false for other sources.
+ */
 static bool upload_host(const json_t *hidden, char ret[DC_UPLOAD_HOST_SIZE])
 {
     dc_autojson json_t *used = NULL;
@@ -92,9 +98,12 @@ static bool upload_host(const json_t *hidden, char ret[DC_UPLOAD_HOST_SIZE])
     return dc_upload_host(upload, ret, &ignored) == 0;
 }
 
-/* --- Who it runs as --- */
+/* --- The security context --- */
 
-/* An administrator who says so knows that the runtime gives devices away. */
+/*
+ * Returns whether the template requires a non-root user. The container runtime is then assumed
+ * to make block devices accessible to that user.
+ */
 static bool forbids_root(const json_t *context)
 {
     return dc_json_bool(context, "runAsNonRoot") || dc_json_int(context, "runAsUser") > 0;
@@ -118,14 +127,20 @@ static bool is_block(const json_t *volume)
     return dc_json_text_is(volume, "spec.volumeMode", "Block");
 }
 
-/* A pod that only reads can do without its fsGroup. */
+/*
+ * Returns whether to mount the source writable for journal replay. An fsGroup prevents this,
+ * except in a pod that only serves the source and so can drop its fsGroup.
+ */
 static bool has_writable_source(const struct dc_worker_spec *spec)
 {
     return spec->replays && !is_block(spec->copied) &&
            (spec->exports || !dc_worker_regroups(spec->template));
 }
 
-/* It stays in the group, and kubelet changes no owners for it. */
+/*
+ * Turns the fsGroup into a supplemental group, so that the kubelet does not change file
+ * ownership.
+ */
 static bool drop_fs_group(json_t *pod)
 {
     json_t *context = json_object_get(pod, "securityContext");
@@ -154,7 +169,9 @@ static bool secure_pod(json_t *pod, bool root)
            set_default(context, "fsGroupChangePolicy", json_string("OnRootMismatch"));
 }
 
-/* The last value that the container's arguments give it; else `usual`. */
+/*
+ * Returns the last value of an option in the container's arguments, or `usual` if it is absent.
+ */
 static const char *get_option(const json_t *container, const char *option, const char *usual)
 {
     const json_t *args = json_object_get(container, "args"), *item;
@@ -177,15 +194,16 @@ static const char *get_option(const json_t *container, const char *option, const
 }
 
 /*
- * Of level "baseline", and no more than files of others, their owners, modes and attributes need; and a confined
- * process, to make the volume its root directory.
+ * Returns the minimal capabilities, all within the "baseline" Pod Security level. They let the
+ * worker access other users' files and set owners, modes and attributes, and let the sandbox
+ * chroot into the volume.
  */
 static json_t *make_capabilities(const json_t *container, const struct dc_worker_spec *spec,
                                  bool root)
 {
     const bool confines = strcmp(get_option(container, "--confinement", "auto"), "off") != 0;
 
-    if (root && spec->image[0]) /* disks in images belong to QEMU's user */
+    if (root && spec->image[0]) /* Disks in container images belong to QEMU's user. */
         return json_pack("{s[s] s[s]}", "drop", "ALL", "add", "DAC_OVERRIDE");
     if (!root || !(spec->archive || spec->copied))
         return json_pack("{s[s]}", "drop", "ALL");
@@ -195,7 +213,10 @@ static json_t *make_capabilities(const json_t *container, const struct dc_worker
                      confines ? "SYS_CHROOT" : NULL);
 }
 
-/* Whether the journal, and parts of some qcow2 images, go to a volume of the template's. */
+/*
+ * Returns whether the state directory, which holds the journal and temporary qcow2 data, is on
+ * a mounted volume.
+ */
 static bool has_state_volume(const json_t *container)
 {
     const char *dir = get_option(container, "--state-dir", "/var/lib/decant");
@@ -223,7 +244,10 @@ static bool secure_container(json_t *container, const struct dc_worker_spec *spe
 
 /* --- The pod --- */
 
-/* device NULL: it is a file system, mounted at path. read_only: for the driver and kubelet. */
+/*
+ * Adds a PVC to the pod as the block device `device` or, if that is NULL, mounted at `path`.
+ * `read_only` applies to the pod's volume, and so reaches the CSI driver.
+ */
 static bool add_claim(json_t *pod, json_t *container, const char *volume, const char *claim,
                       const char *device, const char *path, bool read_only)
 {
@@ -250,7 +274,7 @@ static const char *hidden_name(const struct dc_worker_spec *spec)
     return dc_json_text_or_empty(spec->hidden, "metadata.name");
 }
 
-/* The i-th of several. */
+/* Adds the volume with index `i` to a worker that populates several PVCs. */
 static bool add_shared_volume(json_t *pod, json_t *container, const struct dc_worker_spec *spec,
                               const json_t *hidden, size_t i)
 {
@@ -277,7 +301,7 @@ static bool add_shared_volumes(json_t *pod, json_t *container,
     return true;
 }
 
-/* The volume, if this pod writes it, and what it is a copy of, if this pod reads that. */
+/* Adds the target volume if this pod writes it, and the source volume if this pod reads it. */
 static bool add_volumes(json_t *pod, json_t *container, const struct dc_worker_spec *spec)
 {
     bool reads = spec->copied && (spec->exports || !spec->two_pods);
@@ -306,7 +330,7 @@ static bool add_tls(json_t *pod, json_t *container, const struct dc_worker_spec 
 {
     const char *uid = dc_json_text_or_empty(spec->hidden, "metadata.uid");
     char name[DC_WORKER_SECRET_SIZE];
-    /* Its files belong to root and the fsGroup. */
+    /* The files of a Secret volume belong to root and to the fsGroup. */
     bool is_readable = dc_json_at(pod, "securityContext.fsGroup") ||
                        dc_json_int(pod, "securityContext.runAsUser") == 0;
 
@@ -346,8 +370,9 @@ static bool copy_label(json_t *to, const json_t *hidden, const char *key)
 }
 
 /*
- * So that it goes with the hidden claim, whatever becomes of us. As its controller, for there will be another pod as
- * long as the hidden claim wants one: kubectl drain evicts no others without force (kubectl v0.36, pkg/drain).
+ * Makes the temporary PVC the owner, so that the pod is garbage-collected even if Decant is
+ * down. It is a controller reference because an evicted worker is replaced, and kubectl drain
+ * needs --force for unmanaged pods (kubectl v0.36, pkg/drain).
  */
 static json_t *make_owners(const json_t *hidden)
 {
@@ -356,7 +381,10 @@ static json_t *make_owners(const json_t *hidden)
                      dc_json_text_or_empty(hidden, "metadata.uid"), "controller", 1);
 }
 
-/* All that share the pod: it goes when the last of them does. */
+/*
+ * Makes all of the pod's temporary PVCs its owners, so that it is deleted with the last of
+ * them.
+ */
 static json_t *make_all_owners(const struct dc_worker_spec *spec)
 {
     dc_autojson json_t *owners = make_owners(spec->hidden);
@@ -366,14 +394,15 @@ static json_t *make_all_owners(const struct dc_worker_spec *spec)
     json_array_foreach (spec->others, i, hidden) {
         dc_autojson json_t *more = make_owners(hidden);
 
-        (void)json_object_del(json_array_get(more, 0), "controller"); /* there is one */
+        /* Only one owner can be the controller. */
+        (void)json_object_del(json_array_get(more, 0), "controller");
         if (!more || json_array_extend(owners, more) != 0)
             return NULL;
     }
     return dc_steal(owners);
 }
 
-/* UIDs of the claims, with blanks between. */
+/* Annotates a shared worker with the space-separated UIDs of the PVCs that it populates. */
 static bool add_members(json_t *notes, const struct dc_worker_spec *spec)
 {
     char all[DC_SHARED_WORKER_MAX * DC_UID_SIZE];
@@ -450,7 +479,7 @@ static bool add_spec(json_t *pod, json_t *container, const struct dc_worker_spec
 {
     bool root = is_root(spec, pod);
 
-    /* A container that was killed is followed by another one in the same pod. */
+    /* With OnFailure, the kubelet restarts a killed container in the same pod. */
     return dc_json_put(pod, "restartPolicy", json_string("OnFailure")) &&
            dc_json_put(pod, "automountServiceAccountToken", json_false()) &&
            set_default(pod, "enableServiceLinks", json_false()) && secure_pod(pod, root) &&
@@ -503,7 +532,7 @@ int dc_worker_secret(const struct dc_worker_spec *spec, const struct dc_rotation
                        "cannot issue a certificate for a worker pod: Secret " DC_CA_SECRET
                        " has no valid CA certificate and key in tls.crt and tls.key");
     dc_autojson json_t *owner = make_all_owners(spec);
-    /* Immutable, so that kubelet need not watch it as long as the pod is there (KEP-1412). */
+    /* The Secret is immutable, so that the kubelet does not have to watch it (KEP-1412). */
     json_t *made = json_pack(
         "{ss ss ss sb s{ss ss s{ss ss} sO} s{ss ss ss}}", "apiVersion", "v1", "kind", "Secret",
         "type", "kubernetes.io/tls", "immutable", 1, "metadata", "name",

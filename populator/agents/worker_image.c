@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * agents/worker_image.c - gives a worker pod access to a container image that the node's container runtime pulls.
+ * agents/worker_image.c - gives a worker pod access to an image that the node's container
+ * runtime pulls.
  *
- *     image volume  the image's files are mounted into the worker's container
- *     sidecar       a second container, made from the image, passes its root directory to the worker
- *
- * The image has no program that could do the latter, so an init container adds driver/node/hand_over_root.c.
- * Kubernetes API reference v1.36: ImageVolumeSource, Container.
+ * If possible, the image is mounted as an image volume. Otherwise it runs as a sidecar that
+ * passes its root directory to the worker. The image contains no program for this, so an init
+ * container installs driver/node/hand_over_root.c. See ImageVolumeSource and Container in the
+ * Kubernetes API reference v1.36.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,8 +31,9 @@ static bool is_at_least(const char *version, unsigned long major, unsigned long 
 }
 
 /*
- * Whether a node supports image volumes. From Kubernetes 1.36 on, the feature cannot be switched off
- * (pkg/features/kube_features.go: ImageVolume). containerd has it since 2.1 and CRI-O since 1.33 (release notes).
+ * Whether a node supports image volumes. From Kubernetes 1.36 on, the feature cannot be
+ * switched off (pkg/features/kube_features.go: ImageVolume). containerd has it since 2.1 and
+ * CRI-O since 1.33 (release notes).
  */
 static bool mounts_images(const json_t *node)
 {
@@ -64,11 +65,11 @@ bool dc_worker_mounts_images(struct dc_view *view, const json_t *template)
     return true;
 }
 
-/* --- A container of the image --- */
+/* --- Running the image as a sidecar --- */
 
 /*
- * For quotas that want them. The runtime itself counts as the container while it starts that: 64 MiB is what
- * it needs, not the program.
+ * Builds requests and limits, which a ResourceQuota may require. The 64 MiB are for the
+ * container runtime, whose memory is charged to the container during startup.
  */
 static json_t *make_resources(void)
 {
@@ -76,7 +77,7 @@ static json_t *make_resources(void)
                      "cpu", "100m", "memory", "64Mi");
 }
 
-/* steals command. */
+/* Builds a helper container. Takes ownership of `command`. */
 static json_t *make_container(const char *name, const char *image, json_t *command)
 {
     return json_pack("{ss ss so ss s[{ss ss}] so s{sb sb s{s[s]}}}", "name", name, "image",
@@ -97,7 +98,7 @@ static bool add_containers(json_t *pod, const json_t *worker, const char *image)
         (void)json_object_set(install, "imagePullPolicy", policy);
     if (!dc_json_append(pod, "initContainers", install))
         return false;
-    /* It is started before the worker, and stopped after it (a sidecar, Kubernetes 1.29). */
+    /* A native sidecar (Kubernetes 1.29) starts before the worker and stops after it. */
     json_t *other = make_container(
         VOLUME, image, json_pack("[ssss]", MOUNT_PATH "/" PROGRAM, "serve", SOCKET, "/"));
     return other && dc_json_put(other, "restartPolicy", json_string("Always")) &&
@@ -106,7 +107,7 @@ static bool add_containers(json_t *pod, const json_t *worker, const char *image)
 
 /* --- The pod --- */
 
-/* "arm64", or the middle of "linux/arm64/v8". */
+/* Extracts the architecture from a platform such as "arm64" or "linux/arm64/v8". */
 static json_t *architecture_of(const char *platform)
 {
     const char *slash = strchr(platform, '/');
@@ -115,7 +116,10 @@ static json_t *architecture_of(const char *platform)
     return json_stringn(name, strcspn(name, "/"));
 }
 
-/* The runtime takes the image for its own node. */
+/*
+ * Restricts the pod to nodes of the image's architecture, because a container runtime pulls the
+ * variant for its own node.
+ */
 static bool select_nodes(json_t *pod, const char *platform)
 {
     json_t *selector = json_object_get(pod, "nodeSelector");

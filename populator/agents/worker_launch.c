@@ -7,7 +7,10 @@
 #include "runtime/process/runtime.h"
 #include "runtime/storage/new_claim.h"
 
-/* The authority's key is in memory only for as long as one signature takes. */
+/*
+ * Issues the worker's certificate and creates its Secret. The CA key is kept in memory only for
+ * this signature.
+ */
 static int create_secret(struct dc_view *view, const struct dc_worker_spec *spec,
                          struct dc_outcome *out, struct dc_err *err)
 {

@@ -12,14 +12,18 @@ enum dc_launch_step {
 };
 
 /*
- * Adds the request that follows the step whose answer is in the view, and returns its step. A Secret
- * from an earlier try is used again. Returns DC_LAUNCH_NONE with *err set if it cannot go on.
+ * Queues the next API request for launching a worker, and returns that step. `answered` is the
+ * step whose response is in the view. An existing Secret is reused. On failure, returns
+ * DC_LAUNCH_NONE and sets `*err`.
  */
 enum dc_launch_step dc_launch_worker(struct dc_view *view, const struct dc_worker_spec *spec,
                                      enum dc_launch_step answered, struct dc_outcome *out,
                                      struct dc_err *err);
 
-/* What a pod in the volumes namespace needs to mount a user's volume. See agents/copy_source.h. */
+/*
+ * Describes the extra PV and PVC through which a pod in the volumes namespace mounts a user's
+ * volume. See agents/copy_source.h.
+ */
 struct dc_second_volume_request {
     struct dc_second_volume_spec spec;
     const json_t *volume; /* The second PV, or NULL if it does not exist yet. */
@@ -27,7 +31,10 @@ struct dc_second_volume_request {
     bool labels_claim;    /* The new PVC gets spec.label too. */
 };
 
-/* Creates the PV, or else its PVC. Whatever a crash leaves, its label or name identifies the owner. */
+/*
+ * Creates the second PV or, once that exists, its PVC. After a crash, the owner of either can
+ * be found from its label or name.
+ */
 int dc_launch_second_volume(struct dc_view *view,
                             const struct dc_second_volume_request *request,
                             struct dc_outcome *out, struct dc_err *err);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * agents/worker_nodes.c - tells the scheduler where a worker pod can have its volumes. The
- * scheduler knows their node affinity, which network storage lacks, and not where a driver
- * runs.
+ * agents/worker_nodes.c - restricts a worker pod to nodes that can mount its volumes.
+ *
+ * The scheduler considers only a PV's node affinity, which network storage lacks. It does not
+ * check where the CSI driver runs.
  */
 #include <string.h>
 
@@ -15,16 +16,17 @@
 
 #define REQUIRED  "requiredDuringSchedulingIgnoredDuringExecution"
 #define PREFERRED "preferredDuringSchedulingIgnoredDuringExecution"
-/* The label of a pod that has a user's device: the name of the user's PersistentVolume. */
+/* Labels a worker that mounts a user's block device. The value is the name of the user's PV. */
 #define LABEL_DEVICE DC_PREFIX "device"
 
-/* What the claims of a pod ask of its node. */
+/* The constraints that a pod's PVCs place on its node. */
 struct demands {
     const json_t *volumes[DC_SHARED_WORKER_MAX];
     size_t n;
-    bool is_local;        /* a volume has a node affinity */
-    const char *selected; /* the node for which a volume was made; NULL: none */
-    const char *device;   /* the user's Block volume, of which the pod has a second one */
+    bool is_local;        /* At least one PV has a node affinity. */
+    const char *selected; /* The node for which a PV was provisioned, or NULL. */
+    /* The user's Block PV that the pod mounts through a second PV, or NULL. */
+    const char *device;
 };
 
 static void list_demands(struct dc_view *view, const json_t *pod, struct demands *d)
@@ -78,7 +80,10 @@ static json_t *get_node_affinity(json_t *spec)
     return dc_json_object_at(dc_json_object_at(spec, "affinity"), "nodeAffinity");
 }
 
-/* All below: false for no memory. Terms are alternatives, so each gets all of `fields`. */
+/*
+ * Adds `fields` to every required node affinity term, since the terms are alternatives. Returns
+ * false if out of memory.
+ */
 static bool avoid_nodes(json_t *spec, const json_t *fields)
 {
     json_t *required = dc_json_object_at(get_node_affinity(spec), REQUIRED);
@@ -125,7 +130,10 @@ static bool tolerate_node(json_t *spec, const json_t *node)
     return true;
 }
 
-/* Of two pods with one device under two names, kubelet never starts one: device_clone.h. */
+/*
+ * Keeps workers that read the same device on different nodes. If two pods on a node use one
+ * device through different PVs, one never starts (see device_clone.h).
+ */
 static bool avoid_other_readers(json_t *pod, const char *device)
 {
     json_t *affinity = dc_json_object_at(json_object_get(pod, "spec"), "affinity");
@@ -157,7 +165,10 @@ static bool place_pod(struct dc_view *view, json_t *pod)
             best = node;
         }
     }
-    /* With no node left the pod would wait for good, though a plugin may only be restarting. */
+    /*
+     * Never exclude all nodes: the pod would stay Pending forever, although the CSI plugin may
+     * only be restarting.
+     */
     if (best && json_array_size(lacking) > 0 && !avoid_nodes(spec, lacking))
         return false;
     node = dc_view_get(view, DC_KUBE_NODE, NULL, d.selected);

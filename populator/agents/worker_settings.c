@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/worker_settings.c - puts what CDI's kinds say about pods into the template of worker pods. */
+/*
+ * agents/worker_settings.c - merges the CDIConfig's pod settings into the worker PodTemplate.
+ */
 #include <string.h>
 
 #include "agents/nodes.h"
@@ -9,7 +11,10 @@
 #include "runtime/names.h"
 #include "runtime/sidecars.h"
 
-/* Users write it, and the classes of the system would put their fills before the cluster's own pods. */
+/*
+ * Users control the annotation, so ignore the system- classes, which could preempt the
+ * cluster's own pods.
+ */
 const char *dc_worker_priority_class(const json_t *claim)
 {
     const char *name = dc_json_annotation(claim, DC_NOTE_CDI_PRIORITY);
@@ -17,7 +22,10 @@ const char *dc_worker_priority_class(const json_t *claim)
     return name && name[0] && strncmp(name, "system-", strlen("system-")) != 0 ? name : NULL;
 }
 
-/* All of these: false for no memory. The members of an object replace those of the same name; the items of an array are added. */
+/*
+ * Merges one field into `to`. Arrays are appended, and object members replace those of the same
+ * name. Returns false if out of memory.
+ */
 static bool merge_member(json_t *to, const json_t *from, const char *key)
 {
     json_t *theirs = json_object_get(from, key), *ours = json_object_get(to, key);
@@ -37,7 +45,11 @@ static bool is_zero(const json_t *quantity)
     return text ? strcmp(text, "0") == 0 : json_integer_value(quantity) == 0;
 }
 
-/* The template's request and limit both go for a resource that is named, so that no request ends up above its limit. 0 is none. */
+/*
+ * Overrides the container's resources. For each resource in `wanted`, both the template's
+ * request and limit are dropped, so that no request exceeds its limit. A quantity of 0 means
+ * unset.
+ */
 static bool merge_resources(json_t *container, const json_t *wanted)
 {
     static const char *const sides[] = {"requests", "limits"};

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/worker_state.c - tells from its status whether a worker pod runs, and why not. */
+/*
+ * agents/worker_state.c - derives a worker's state, and the cause of any problem, from the
+ * pod's status.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -8,7 +11,7 @@
 #include "base/num.h"
 #include "runtime/sidecars.h"
 
-/* As often kubelet may start the container again, ever later, before the pod is given up. */
+/* A worker in CrashLoopBackOff counts as failed after this many restarts. */
 #define RESTARTS_MAX 5
 
 static bool is_one(const char *s, const char *const *all, size_t n)
@@ -32,7 +35,7 @@ static const json_t *get_condition(const json_t *pod, const char *type)
     return dc_json_find(dc_json_at(pod, "status.conditions"), "type", type);
 }
 
-/* kubelet's words for what it does about the image; registries change, so do these. */
+/* Returns whether a container's waiting reason is one of the kubelet's image pull errors. */
 static bool is_image(const char *reason)
 {
     static const char *const reasons[] = {
@@ -95,7 +98,10 @@ static void report_end(struct dc_worker_report *r, const json_t *pod, const json
     set_reason(r, "WorkerCrashed", how, dc_json_text_or_empty(ended, "message"));
 }
 
-/* The worker's own, or that of a container which is to be there before it, and does not start. */
+/*
+ * Returns the status of an init container that cannot start, or else that of the worker's
+ * container.
+ */
 static const json_t *waiting_status(const json_t *pod)
 {
     const json_t *status;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* agents/zones.c - tells node-local volumes from zonal ones. */
+/* agents/zones.c - distinguishes node-local volumes from zonal ones. */
 #include "agents/zones.h"
 
 #include <string.h>
