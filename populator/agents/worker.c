@@ -527,10 +527,12 @@ int dc_worker_secret(const struct dc_worker_spec *spec, const struct dc_rotation
     if (upload)
         (void)snprintf(names, sizeof names, "DNS:%s,DNS:%s", name, host);
     if (!ca->ca.now.crt || !ca->ca.now.key ||
-        dc_ca_issue(&ca->ca.now, &leaf, now_s, &pair, err) != 0)
+        dc_ca_issue(&ca->ca.now, &leaf, now_s, &pair, err) != 0) {
+        dc_err_clear(err);
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "cannot issue a certificate for a worker pod: Secret " DC_CA_SECRET
                        " has no valid CA certificate and key in tls.crt and tls.key");
+    }
     dc_autojson json_t *owner = make_all_owners(spec);
     /* The Secret is immutable, so that the kubelet does not have to watch it (KEP-1412). */
     json_t *made = json_pack(

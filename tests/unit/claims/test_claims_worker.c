@@ -477,6 +477,10 @@ static void test_secret(void **state)
     assert_non_null(strstr(err.msg, "decant-ca"));
     err = (struct dc_err){0};
     assert_int_equal(dc_ca_make(now, 7200, &ca.ca.now, &err), 0);
+    /* An expired CA is an error, not a crash. */
+    assert_int_equal(dc_worker_secret(&spec, &ca, 3600, now + 7201, &secret, &err), -1);
+    assert_non_null(strstr(err.msg, "decant-ca"));
+    dc_err_clear(&err);
     assert_int_equal(dc_worker_secret(&spec, &ca, 3600, now, &secret, &err), 0);
     const json_t *data = json_object_get(secret, "stringData");
     const char *crt = json_string_value(json_object_get(data, "tls.crt"));
