@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/ahead.c - the parts of a download: a queue of requests in the order of the file.
+ * source/ahead.c - the queue of parallel range requests (parts), in file order.
  *
- * The part whose turn it is writes straight to the receiver, and the others write to the window.
- * One timer passes the window on and requests more parts; another one measures.
+ * The part at the current position writes directly to the receive buffer. Later parts write to
+ * the reorder window. One timer drains the window and requests more parts, and another measures
+ * throughput.
  */
 #include "source/ahead.h"
 
@@ -18,33 +19,52 @@
 
 enum {
     SAMPLE_MS = 20,
-    PART_MOST_MS =
-        1500, /* at the stream's rate; fewer connections take effect when parts end */
-    PART_LEAST_MS = 200, /* likewise, near the end of the download */
-    LAG_TIMES = 4,       /* what the slowest of the recent parts has taken */
-    LAG_LEAST_MS = 1000, /* a lost packet costs less than a new connection */
+    /*
+     * Maximum duration of a part at the single-stream rate. Parts are kept short because the
+     * connection count can only drop when one ends.
+     */
+    PART_MOST_MS = 1500,
+    /* Minimum duration of a part, which matters near the end of the download. */
+    PART_LEAST_MS = 200,
+    /* A part lags if it takes this many times as long as the slowest recent part. */
+    LAG_TIMES = 4,
+    /*
+     * Tolerate this much lag, since recovering from packet loss is cheaper than reconnecting.
+     */
+    LAG_LEAST_MS = 1000,
     SILENT_MS = 5000,
-    WARM_UP_TRIPS = 10, /* round trips of a new connection for TLS and slow start */
-    REREAD_MOST_S = 10, /* that the standby may need to catch up, if parts are slow */
-    REFUSED_MS =
-        1000, /* before parts are requested again, unless the server specifies a time */
-    ROUNDS_PROVEN = 4, /* a server that has answered so many at a width allows that width */
+    /* Round trips that a new connection needs for TLS and TCP slow start. */
+    WARM_UP_TRIPS = 10,
+    /*
+     * When parts are slow, resume the paused response only if it can catch up within this time.
+     */
+    REREAD_MOST_S = 10,
+    /* Delay after a failed part, unless Retry-After specifies a longer one. */
+    REFUSED_MS = 1000,
+    /*
+     * After this many completed parts per connection, assume that the server allows that many
+     * connections.
+     */
+    ROUNDS_PROVEN = 4,
 };
 #define PART_LEAST (256 * DC_KIB)
-#define REST_LEAST (16 * DC_MIB) /* a smaller rest is over before a trial pays */
+/* With fewer bytes left, trying parallel connections does not pay off. */
+#define REST_LEAST (16 * DC_MIB)
 
 struct part {
     TAILQ_ENTRY(part) link;
     struct source_parts *of;
-    struct dc_http_req *req; /* NULL: it is complete, or its response has ended early */
-    uint64_t from, got, to;  /* bytes of the file */
+    struct dc_http_req *req; /* NULL once the response has ended, whether complete or not. */
+    uint64_t from, got, to;  /* File offsets: start, next byte to receive, end. */
     bool is_asked_again;
 
-    /* Of its last request. */
-    uint64_t asked_at; /* `got` at that time */
+    /* State of the part's latest request. */
+    uint64_t asked_at; /* Value of `got` when the request started. */
     uint64_t asked_ms;
-    uint64_t heard_ms;  /* when its last bytes arrived; 0: none since it began or was paused */
-    uint64_t waits_for; /* it is paused until the window reaches this offset; 0: it is not */
+    /* When data last arrived, or 0 if none has since the request started or resumed. */
+    uint64_t heard_ms;
+    /* The request is paused until the window reaches this offset. 0 if not paused. */
+    uint64_t waits_for;
     uint32_t retry_after_s;
     struct dc_err err;
 };
@@ -53,20 +73,23 @@ struct source_parts {
     struct source_http *owner;
     struct dc_source_ahead *shared;
     struct dc_loop_timer measure, turn;
-    uint64_t sampled_ms, received, taken; /* at the last sample */
+    /* Time and byte counters at the start of the current sample. */
+    uint64_t sampled_ms, received, taken;
     uint64_t recent_rate;
     struct ahead_sample sample;
 
-    /* While the owner has the window. */
+    /* The remaining fields are valid only while has_window() is true. */
     TAILQ_HEAD(, part) queue;
     struct ahead_window window;
-    struct dc_memory_part memory; /* how far the window reaches */
+    /* Memory reserved for the reorder window, which limits its size. */
+    struct dc_memory_part memory;
     uint64_t memory_most;
-    uint64_t asked;   /* the next byte that no part has */
-    uint64_t part_ms; /* what the slowest of the recent parts has taken; 0: none is complete */
+    uint64_t asked;   /* Offset of the first byte not yet requested. */
+    uint64_t part_ms; /* Duration of the slowest recent part, or 0 if none has completed. */
     uint64_t completed;
-    uint64_t starved_ms; /* for which all parts together have been far slower than the stream */
-    struct dc_err slow_down; /* the server's 429 or 503, if parts are waiting because of one */
+    /* How long the parts' combined rate has been below half the single-stream rate. */
+    uint64_t starved_ms;
+    struct dc_err slow_down; /* The 429 or 503 error that is delaying new parts, if any. */
 };
 
 static bool has_window(const struct source_parts *p)
@@ -74,7 +97,10 @@ static bool has_window(const struct source_parts *p)
     return p->shared->user == p->owner;
 }
 
-/* A part is never requested again or freed from inside its own callback. */
+/*
+ * Schedules queue processing. A timer is used so that a part is never retried or freed inside
+ * its own callback.
+ */
 static void wake_parts(struct source_parts *p)
 {
     if (!p->turn.armed)
@@ -100,7 +126,7 @@ static size_t deliver(struct source_http *s, const char *data, size_t len)
     return took;
 }
 
-/* The stream may have delivered some of these bytes already. */
+/* Delivers or buffers a part's data, skipping bytes that the stream has already delivered. */
 static void store_bytes(struct source_parts *p, uint64_t off, const char *data, size_t len)
 {
     struct source_http *s = p->owner;
@@ -162,7 +188,7 @@ static void cancel_part(struct part *part)
     part->of->shared->running--;
 }
 
-/* Returns the next one in the queue. */
+/* Cancels and frees a part. Returns the next part in the queue. */
 static struct part *free_part(struct source_parts *p, struct part *part)
 {
     struct part *next = TAILQ_NEXT(part, link);
@@ -179,7 +205,7 @@ static void restart_clock(struct part *part)
     part->heard_ms = part->waits_for = 0;
 }
 
-/* For what it lacks. A failure is in part->err. */
+/* Requests the part's missing bytes. Errors are stored in `part->err`. */
 static void ask_part(struct part *part)
 {
     const struct dc_http_events ev = {
@@ -202,8 +228,8 @@ static bool is_told_to_slow_down(const struct dc_err *err)
 }
 
 /*
- * Its response has ended early. A server may send less than was requested, and among thousands of
- * requests one breaks or gets a 500.
+ * Decides whether to request the rest of an incomplete part. Servers may return less than was
+ * requested, and among thousands of requests an occasional reset or 500 is normal.
  */
 static bool deserves_again(struct part *part)
 {
@@ -232,7 +258,10 @@ static bool can_have_parts(const struct source_http *s)
            !a->user && a->most > 2;
 }
 
-/* The first part begins so far ahead that the stream keeps running while the parts are judged. */
+/*
+ * Starts downloading in parallel, if possible. The first part begins far enough ahead that the
+ * stream keeps running while the parts are measured.
+ */
 static void open_window(struct source_parts *p)
 {
     struct dc_source_ahead *a = p->shared;
@@ -281,8 +310,10 @@ static void return_to_stream(struct source_parts *p)
 }
 
 /*
- * Servers that want fewer connections refuse, hang up or say nothing. After many parts it is
- * rather a token or a signed link that has expired, which the stream renews once for all.
+ * Delays new parts after a failure, and reduces the connection count if that seems to be the
+ * cause. Servers that limit connections reject, close or ignore the extra ones. After many
+ * successful parts, an expired token or signed URL is more likely, and the main stream renews
+ * that for all parts.
  */
 static void back_off(struct source_parts *p, const struct dc_err *why, uint32_t retry_after_s)
 {
@@ -302,7 +333,10 @@ static void back_off(struct source_parts *p, const struct dc_err *why, uint32_t 
                                                                 (uint64_t)REFUSED_MS));
 }
 
-/* The queue ends before a part that has failed for good. The earlier parts are still delivered. */
+/*
+ * Resumes paused parts and retries incomplete ones. If a part has failed permanently, drops it
+ * and all later parts. Earlier parts are still delivered.
+ */
 static void continue_parts(struct source_parts *p)
 {
     struct part *part;
@@ -328,14 +362,17 @@ static void continue_parts(struct source_parts *p)
         part = free_part(p, part);
 }
 
-/* Long, to save requests; but near the end so short that all connections have work. */
+/*
+ * Returns the size of the next part: large to save requests, but small enough near the end to
+ * keep all connections busy.
+ */
 static uint64_t choose_part_bytes(const struct source_parts *p)
 {
     const struct dc_source_ahead *a = p->shared;
     const uint64_t rest = source_http_end(p->owner) - p->asked, rate = a->width.stream_rate;
     uint64_t bytes = DC_MAX(rest / a->width.connections, rate * PART_LEAST_MS / 1000);
 
-    if (rate > 0) /* the first ones are short, so that a trial without a gain is soon over */
+    if (rate > 0) /* Keep the first parts short, so that an unsuccessful trial ends quickly. */
         bytes =
             DC_MIN(bytes, rate * (p->completed > 0 ? PART_MOST_MS : PART_MOST_MS / 2) / 1000);
     bytes = DC_MIN(bytes, a->part_bytes * p->memory_most / a->window_bytes);
@@ -343,8 +380,9 @@ static uint64_t choose_part_bytes(const struct source_parts *p)
 }
 
 /*
- * Whether the window has room for a further part. The window moves on while a request travels, so
- * a part may be requested that much earlier. It is paused if it arrives too early.
+ * Reserves space in the reorder window for another part, and returns false if there is none.
+ * The window advances during a request's round trip, so a part may be requested slightly early.
+ * It is paused if its data does not fit yet.
  */
 static bool reserve_window(struct source_parts *p, uint64_t bytes)
 {
@@ -388,7 +426,10 @@ static void ask_for_parts(struct source_parts *p)
     }
 }
 
-/* Parts take over when the stream reaches bytes that one of them has already. */
+/*
+ * Moves buffered data to the receive buffer. Pauses the main stream once it reaches data that a
+ * part has already received.
+ */
 static void deliver_window(struct source_parts *p)
 {
     struct source_http *s = p->owner;
@@ -403,8 +444,9 @@ static void deliver_window(struct source_parts *p)
             if (deliver(s, data, len) < len)
                 return;
         }
+        /* Let a fully received response finish, so that its connection can be reused. */
         if (s->got < part->to || (part->req && part->got == part->to))
-            return; /* a response that is about to end leaves its connection for the next */
+            return;
     }
 }
 
@@ -427,7 +469,8 @@ static void on_turn(struct dc_loop_timer *t)
             (s->state == HTTP_FLOWING && p->shared->width.connections == 1))
             return_to_stream(p);
     } else {
-        close_window(p); /* also if the stream has ended or broken before parts took over */
+        /* Also reached if the stream ended or failed before the parts took over. */
+        close_window(p);
     }
     source_http_wake(s);
 }
@@ -440,7 +483,7 @@ static void cancel_lagging(struct part *part)
     (void)dc_fail(&part->err, DC_TIMEOUT, 0, "a part lags behind the others");
 }
 
-/* All wait for the oldest part, whose connection may be a bad one. */
+/* Cancels the oldest part if it is stalled or slow, because it holds up all later parts. */
 static void end_lagging(struct source_parts *p, uint64_t now_ms)
 {
     struct part *part = TAILQ_FIRST(&p->queue);
@@ -452,14 +495,19 @@ static void end_lagging(struct source_parts *p, uint64_t now_ms)
     const uint64_t silent_ms = SILENT_MS + p->shared->width.latency_ms;
     const bool is_late = !part->is_asked_again && p->part_ms > 0 &&
                          taken_ms > LAG_TIMES * p->part_ms && taken_ms > LAG_LEAST_MS;
-    /* A server that trickles never ends a part that the others could be compared with. */
+    /*
+     * If the server sends everything very slowly, there is no completed part to compare with.
+     */
     const bool trickles = taken_ms > silent_ms && part->got - part->asked_at < taken_ms;
     if (!is_late && !trickles && now_ms - DC_MAX(part->heard_ms, part->asked_ms) <= silent_ms)
         return;
     cancel_lagging(part);
 }
 
-/* One slow part among good ones gets another connection. Otherwise the stream was better. */
+/*
+ * Handles parts that together are much slower than the single stream was. If others have
+ * completed, retries the oldest part on a new connection. Otherwise returns to a single stream.
+ */
 static void end_starvation(struct source_parts *p)
 {
     struct source_http *s = p->owner;
@@ -510,7 +558,10 @@ static void end_sample(struct source_parts *p, uint64_t now_ms)
         sample->blocked_ms = sample->ms;
 }
 
-/* Whether ranges are known to be cheap. Starts the test when a trial is due. */
+/*
+ * Returns true if range requests are known to be cheap. Starts the range test when it is time
+ * to try more connections.
+ */
 static bool test_ranges(struct source_parts *p)
 {
     struct source_http *s = p->owner;
@@ -574,7 +625,7 @@ static void begin_parts(struct source_http *s)
 {
     struct source_parts *p = calloc(1, sizeof *p);
 
-    if (!p) /* it is slower without, no more */
+    if (!p) /* Not fatal: the download continues on one connection. */
         return;
     *p = (struct source_parts){.owner = s,
                                .shared = s->options.ahead,
@@ -585,8 +636,9 @@ static void begin_parts(struct source_http *s)
     s->parts = p;
     (void)receive_buffer_take_full_ms(&s->buffer);
     begin_sample(p, dc_clock_ms());
+    /* An earlier read in this fill may already have chosen a connection count. */
     if (test_ranges(p))
-        open_window(p); /* an earlier range of the fill may have found the width */
+        open_window(p);
 }
 
 void source_ahead_pulled(struct source_http *s)

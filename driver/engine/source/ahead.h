@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/ahead.h - a download in parts, over several connections, that is delivered in order.
+ * source/ahead.h - downloads ranges (parts) of a file in parallel and delivers them in order.
  *
- *   one stream -> a range test beside it -> parts ahead of it -> the stream becomes the standby
- *       ^                                                                |
- *       +------ a part fails, or the parts stop showing a gain ----------+
+ *   one stream -> range test -> parts ahead of the stream -> the stream becomes the standby
+ *       ^                                                               |
+ *       +-------- a part fails, or the parts are no faster -------------+
  *
- * Stores and registries limit each connection, and checksums and decoders need their bytes in
- * order. Parts never make a download fail: they must be of the stream's version, and after any
- * trouble the stream continues from the first missing byte, with its own credentials, retries and
- * messages. If the server accepts no further request, it continues on source/http_standby.h.
+ * Object stores and registries throttle each connection, but checksums and decoders need their
+ * input in order. A failed part never fails the download. Parts must have the same file version
+ * as the stream, and after any error the stream continues from the first missing byte, with its
+ * usual authentication, retries and error messages. If the server rejects all new requests, the
+ * download continues on the paused response of source/http_standby.h.
  */
 #pragma once
 #include <stddef.h>
@@ -19,25 +20,32 @@
 
 struct source_http;
 
-/* What all sources of a fill share, one at a time. It outlives them. */
+/*
+ * State for parallel downloads. The sources of a fill take turns using it, and it must outlive
+ * them.
+ */
 struct dc_source_ahead {
-    unsigned most;         /* connections, including the standby. May change at any time */
-    size_t part_bytes;     /* of one request, at most */
-    uint64_t window_bytes; /* of all parts that have arrived and wait for their turn, at most */
-    /* Parts get memory of the account only while all its users stay within the limit. */
+    /* Maximum connections, including the paused standby response. May change at any time. */
+    unsigned most;
+    size_t part_bytes;     /* Maximum size of one range request. */
+    uint64_t window_bytes; /* Maximum bytes buffered for parts that arrive out of order. */
+    /*
+     * Parts may allocate from `account` only while its total usage stays within
+     * `account_limit`.
+     */
     struct dc_memory_account *account;
     uint64_t account_limit;
 
-    /* --- Of the sources; zeros at first, but for the width's one connection --- */
+    /* --- Managed by the sources. Initialize to zero, with `width.connections` set to 1. --- */
     struct ahead_width width;
-    uint64_t not_before_ms;         /* no part is requested, because one was refused */
-    const struct source_http *user; /* whose parts have the window; NULL: nobody's */
-    unsigned running;               /* parts that are being received */
+    uint64_t not_before_ms; /* After a failed part, no parts are requested before this time. */
+    const struct source_http *user; /* The source that is downloading in parallel, or NULL. */
+    unsigned running;               /* Number of range requests in flight. */
 };
 
-/* --- For the http source. No waker runs from inside these. --- */
+/* --- Called by the HTTP source. These functions never invoke a waker. --- */
 
-/* It was pulled, so its receiver may have room. */
+/* Call after each pull, which may have freed space in the receive buffer. */
 void source_ahead_pulled(struct source_http *s);
-/* All parts are dropped. */
+/* Cancels all parallel range requests and discards their data. */
 void source_ahead_stop(struct source_http *s);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/ahead_width.c - trials of more and of fewer connections, and the pauses between them. */
+/*
+ * source/ahead_width.c - periodically tries more or fewer connections and compares throughput.
+ */
 #include "source/ahead_width.h"
 
 #include "base/num.h"
@@ -8,21 +10,33 @@ enum {
     CHECK_LEAST_MS = 40,
     CHECK_SURE_MS = 200,
     CHECK_MOST_MS = 2000,
-    ROUND_CHECKS = 10, /* new connections need some round trips for TLS and slow start */
+    /*
+     * Length of a round, in short measurements. New connections need several round trips for
+     * TLS and slow start.
+     */
+    ROUND_CHECKS = 10,
     ROUND_LEAST_MS = 1000,
     ROUND_MOST_MS = 5000,
     STREAM_PAUSE_MS = 3000,
-    STREAM_PAUSE_CHECKS =
-        60, /* a trial wastes what a paused stream has buffered: about one check */
+    /*
+     * Extra pause between trials, in measurement intervals. Each trial wastes the paused
+     * stream's buffered data, about one interval's worth.
+     */
+    STREAM_PAUSE_CHECKS = 60,
     PAUSE_MS = 15000,
-    DOUBLINGS_MOST = 6, /* of the pause, to a quarter of an hour */
+    DOUBLINGS_MOST = 6, /* The pause doubles up to about 15 minutes. */
     GROWTH = 4,
-    CROWDED_MARGIN = 16, /* percent below get_uncrowded_percent() */
+    /*
+     * The link counts as saturated this many percentage points below get_uncrowded_percent().
+     */
+    CROWDED_MARGIN = 16,
 };
-#define CHECK_BYTES   (512 * DC_KIB)
-#define STREAM_FAST   (400 * DC_MIB) /* a connection that delivers so much is not throttled */
+#define CHECK_BYTES (512 * DC_KIB)
+/* A connection this fast (bytes/s) is assumed not to be throttled. */
+#define STREAM_FAST   (400 * DC_MIB)
 #define STREAM_MODEST (8 * DC_MIB)
-#define STREAM_SLOW   (64 * DC_KIB) /* below this rate, a trial would take minutes */
+/* Below this rate, measuring more connections would take minutes. */
+#define STREAM_SLOW (64 * DC_KIB)
 
 static void add_sample(struct ahead_sample *sum, const struct ahead_sample *sample)
 {
@@ -59,8 +73,9 @@ static uint64_t get_percent_of_stream(const struct ahead_width *w,
 }
 
 /*
- * How much of the stream's rate each connection has to keep. Fast connections differ by chance. A
- * slow one is either throttled, which is exact, or one of so many that a few more slow it little.
+ * Returns the percentage of the single-stream rate that each connection must sustain. Fast
+ * connections vary randomly, so they get more slack. A slow one is either throttled to an exact
+ * rate, or shares the link with so many others that a few more barely slow it.
  */
 static uint64_t get_uncrowded_percent(const struct ahead_width *w)
 {
@@ -107,8 +122,9 @@ bool ahead_width_wants_more(const struct ahead_width *w)
 }
 
 /*
- * TCP doubles its rate with each round trip at first, a paused stream resumes with a burst, and
- * some servers only send in bursts. So the checks get longer until two in a row agree.
+ * Measures the single stream, lengthening the interval until two consecutive rates agree. Short
+ * samples are unreliable because of TCP slow start, the burst after a pause, and servers that
+ * send in bursts.
  */
 static void measure_stream(struct ahead_width *w, unsigned most)
 {
@@ -128,7 +144,10 @@ static void measure_stream(struct ahead_width *w, unsigned most)
         w->best_stream_rate = DC_MAX(w->best_stream_rate, DC_MIN(w->last_rate, last));
     if (!is_steady || most == 1 || !ahead_width_wants_more(w))
         return;
-    /* A slow stream that has been faster is more likely slowed by neighbours than by the server. */
+    /*
+     * If a slow stream was faster earlier, competing traffic is a likelier cause than
+     * throttling.
+     */
     if (w->stream_rate < STREAM_MODEST && is_gain(w->best_stream_rate, DC_MAX(rate, last))) {
         w->best_stream_rate -= (w->best_stream_rate - w->stream_rate) / 4;
         settle(w, 1);
@@ -137,7 +156,10 @@ static void measure_stream(struct ahead_width *w, unsigned most)
     begin_trial(w, DC_MIN((unsigned)GROWTH, most), w->stream_rate);
 }
 
-/* The parts only take their bytes from the stream beside them. A short check may show that by chance. */
+/*
+ * Returns true if the parts merely take bandwidth from the main stream. Short samples are too
+ * noisy and are ignored.
+ */
 static bool slows_stream(const struct ahead_width *w, const struct ahead_sample *check)
 {
     return check->stream_ms >= CHECK_SURE_MS && get_rate(check) < 2 * w->stream_rate &&
@@ -165,7 +187,7 @@ static void try_fewer(struct ahead_width *w, uint64_t rate)
     if (w->connections >= 4)
         begin_trial(w, w->connections / 2, rate);
     else if (w->phase == WIDTH_TRYING_FEWER)
-        settle(w, 1); /* the stream is measured anew */
+        settle(w, 1); /* Measure the single stream again. */
     else
         settle(w, w->connections);
 }
@@ -180,17 +202,21 @@ static void end_round(struct ahead_width *w, unsigned most)
     const bool is_slow_and_few = w->stream_rate < STREAM_MODEST && w->connections <= GROWTH;
 
     w->round = (struct ahead_sample){0};
-    /* Ranges may be slower than the first response was, and the next stream is one too. */
+    /*
+     * Range responses may be slower than the first response was. The next stream will be a
+     * range response too, so forget the best rate.
+     */
     if (w->phase == WIDTH_TRYING_MORE && rate < w->stream_rate)
         w->best_stream_rate = 0;
     if (!has_lost && !is_gain(rate, w->stream_rate))
         settle(w, 1);
     else if (has_lost || (w->phase == WIDTH_TRYING_MORE && !has_gained))
         settle(w, DC_MIN(w->connections_before, most));
-    else if (is_slow_and_few &&
-             percent < get_uncrowded_percent(w)) /* until none slows another */
+    else if (is_slow_and_few && percent < get_uncrowded_percent(w))
+        /* Reduce the connections until they stop slowing each other down. */
         settle(w, (unsigned)(w->connections * percent / 100));
-    else if (percent + CROWDED_MARGIN < get_uncrowded_percent(w)) /* as many as fill the link */
+    else if (percent + CROWDED_MARGIN < get_uncrowded_percent(w))
+        /* Keep just enough connections to saturate the link. */
         settle(w, (unsigned)(w->connections * percent / 100 + 1));
     else if ((has_gained || (is_due && w->pauses % 2)) && can_grow(w, &round, most))
         begin_trial(w, DC_MIN(2 * w->connections, most), rate);
@@ -200,7 +226,10 @@ static void end_round(struct ahead_width *w, unsigned most)
         try_fewer(w, rate);
 }
 
-/* While a slow receiver empties a full window, little arrives, whatever the link could deliver. */
+/*
+ * Returns true once enough has been measured. A blocked round is extended, because its rate
+ * reflects the slow consumer and not the network.
+ */
 static bool is_round_over(const struct ahead_width *w, unsigned running)
 {
     if (w->round.ms >= ROUND_MOST_MS + w->latency_ms)
@@ -217,7 +246,7 @@ void ahead_width_update(struct ahead_width *w, const struct ahead_sample *sample
         w->pauses = 0;
         settle(w, most);
     }
-    if (running > w->connections) /* surplus connections finish their parts first */
+    if (running > w->connections) /* Wait for surplus connections to finish their parts. */
         return;
     add_sample(&w->check, sample);
     if (w->connections == 1) {

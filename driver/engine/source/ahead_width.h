@@ -1,56 +1,70 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/ahead_width.h - how many connections a download in parts should have. Pure.
+ * source/ahead_width.h - chooses the number of connections for a parallel download. No I/O.
  *
- * More connections help only where the server or the distance limits each one. In that case each
- * new connection is about as fast as the single stream was. If they get slower instead, they share
- * a full link, and any gain is taken from its other users.
+ * More connections help only if the server or the latency limits each one. In that case each
+ * new connection is about as fast as the single stream was. If they get slower instead, the
+ * link is saturated, and any gain comes at the expense of its other users.
  *
- * So the number grows while the rate per connection holds, and shrinks when that rate falls. From
- * time to time half as many are tried, because the stream may have been measured at a bad moment.
+ * The count therefore grows while the rate per connection holds, and shrinks when that rate
+ * falls. Half as many connections are tried periodically, because the single stream may have
+ * been measured at a bad moment.
  */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
 
-/* What happened during a period of time. */
+/* Download statistics for one time interval. */
 struct ahead_sample {
     uint64_t ms, bytes;
-    uint64_t stream_ms, stream_bytes; /* the share of the stream, while it is running */
-    uint64_t
-        receiving_ms;    /* summed over all connections, without their waits for a first byte */
-    uint64_t blocked_ms; /* by the disk, a processor or a rate limit */
-    unsigned parts;      /* completed */
+    uint64_t stream_ms, stream_bytes; /* Running time and bytes of the main stream alone. */
+    /* Time spent receiving, summed over all connections. Excludes the time to first byte. */
+    uint64_t receiving_ms;
+    uint64_t blocked_ms; /* Time spent waiting for the disk, the CPU or a rate limit. */
+    unsigned parts;      /* Number of completed range requests. */
 };
 
-/* Begins as zeros, except for `connections`. Rates are in bytes per second. */
+/* Initialize to zero, except for `connections`. Rates are in bytes per second. */
 struct ahead_width {
-    unsigned connections; /* 1: a single stream */
+    unsigned connections; /* 1 means a single stream, without parallel ranges. */
     enum { WIDTH_STEADY, WIDTH_TRYING_MORE, WIDTH_TRYING_FEWER } phase;
-    uint64_t latency_ms;       /* until the first byte of a response; set by the owner */
-    uint64_t stream_rate;      /* of a single connection that the network limits; 0: unknown */
-    uint64_t best_stream_rate; /* of a slow stream, over two checks; it fades */
-    uint64_t check_ms;         /* how long it takes to measure that */
-    uint64_t last_rate, extra_check_ms; /* while the stream is measured */
+    uint64_t latency_ms;  /* Time to first byte. Set by the caller. */
+    uint64_t stream_rate; /* Network-limited rate of a single connection, or 0 if unknown. */
+    /* Best rate that a slow stream has sustained for two measurements. Decays over time. */
+    uint64_t best_stream_rate;
+    uint64_t check_ms; /* Duration of the last measurement of `stream_rate`. */
+    /* The previous single-stream measurement, and how much to lengthen the next one. */
+    uint64_t last_rate, extra_check_ms;
 
-    /* What a trial is compared with. */
+    /* The baseline against which a new connection count is compared. */
     unsigned connections_before;
     uint64_t rate_before;
 
-    /* A short check is enough to add connections. Everything else takes a round of whole parts. */
+    /*
+     * Two measurement intervals. The short `check` is enough to add connections. Most other
+     * decisions wait for `round`, which covers complete parts.
+     */
     struct ahead_sample check, round;
-    uint64_t pause_ms; /* left until the next trial */
-    unsigned pauses;   /* so far; each is twice as long as the last */
+    uint64_t pause_ms; /* Time left until another connection count is tried. */
+    unsigned pauses;   /* Number of pauses so far. Each doubles the next one. */
 };
 
-/* running: connections in use. most: connections allowed, at least 1. */
+/*
+ * Adds a sample and adjusts `w->connections`. `running` is the number of connections in use,
+ * and `most` is the limit (at least 1).
+ */
 void ahead_width_update(struct ahead_width *w, const struct ahead_sample *sample,
                         unsigned running, unsigned most);
-/* Whether the single stream is due for a trial, as far as it has been measured. */
+/*
+ * Returns true if it is time to try parallel connections and the stream's rate makes that
+ * worthwhile.
+ */
 bool ahead_width_wants_more(const struct ahead_width *w);
-/* The server has refused a request, which may mean "too many connections". */
+/*
+ * Halves the connection count after a rejected request, which may mean "too many connections".
+ */
 void ahead_width_halve(struct ahead_width *w);
-/* Return to a single stream until the next trial. */
+/* Returns to a single stream until the next attempt to add connections. */
 void ahead_width_reset(struct ahead_width *w);
-/* The server's ranges are unusable: keep to a single stream. */
+/* Switches to a single stream permanently, because the server's range support is unusable. */
 void ahead_width_end(struct ahead_width *w);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/ahead_window.c - a ring of pages that are taken on demand. */
+/* source/ahead_window.c - a ring of pages that are allocated on demand. */
 #include "source/ahead_window.h"
 
 #include <assert.h>
@@ -19,14 +19,14 @@ union window_page {
 
 bool ahead_window_init(struct ahead_window *w, uint64_t start, uint64_t bytes)
 {
-    /* Both ends may lie inside a page. */
+    /* Add two pages, because neither end has to be page-aligned. */
     *w = (struct ahead_window){.count = (size_t)(bytes / PAGE_BYTES + 2),
                                .first = start / PAGE_BYTES};
     void *memory = mmap(NULL, w->count * PAGE_BYTES, PROT_READ | PROT_WRITE,
                         MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (memory == MAP_FAILED)
         return false;
-    /* Small pages would cost more in faults than the copies do. */
+    /* Without huge pages, page faults would cost more than copying the data. */
     (void)madvise(memory, w->count * PAGE_BYTES, MADV_HUGEPAGE);
     w->memory = memory;
     w->pages = calloc(w->count, sizeof(void *));

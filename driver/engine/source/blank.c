@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/blank.c - so many zeros, none of them in memory. */
+/* source/blank.c - a source that produces a given number of zeros as holes. */
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "source/source.h"
 
-#define HOLE_GRAIN 4096ull /* as dc_span.whole_holes has it */
+#define HOLE_GRAIN 4096ull /* Alignment required by `dc_span.whole_holes`. */
 
 uint64_t dc_source_hole(const struct dc_span *span, uint64_t left)
 {
@@ -15,7 +15,7 @@ uint64_t dc_source_hole(const struct dc_span *span, uint64_t left)
 
 struct source_blank {
     struct dc_source src;
-    uint64_t pos, end; /* bytes; end is the size, or where the window ends */
+    uint64_t pos, end; /* Current offset, and end of the range to read. */
 };
 
 static enum dc_pull blank_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
@@ -62,7 +62,7 @@ int dc_source_blank_open(struct dc_loop *loop, const struct dc_source_spec *spec
                          struct dc_source **ret, struct dc_err *err)
 {
     (void)loop;
-    (void)waker; /* it never answers WAIT */
+    (void)waker; /* This source never returns DC_PULL_WAIT. */
     if (spec->blank_bytes == 0)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "a blank source of 0 bytes; expected the size that the volume gets");

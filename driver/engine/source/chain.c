@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/chain.c - a compressed disk whose blocks are in several objects, as one stream: chain/index.h.
+ * source/chain.c - reads an incremental backup, whose compressed blocks are spread over several
+ * objects, as one stream. See chain/index.h.
  *
- *   the index is read -> runs of blocks that follow each other in one object, each by a range -> ended
+ * The index is read first. Then each run of blocks that are adjacent in one object is fetched
+ * with one range request. Short runs are prefetched, so that scattered changes do not cost a
+ * round trip each.
  *
- * Short runs are asked for ahead, so that scattered changes do not cost a round trip each. Every block is compared with
- * its checksum. The validator is that of the index. An index of version 1 has no checksum of its own, and is first compared
- * with those beside the earlier objects, as far as they can be read.
+ * Every block is verified against its checksum. The source uses the index's validator. A
+ * version 1 index has no checksum of its own, so it is first compared with the indexes of the
+ * earlier backups, where those are readable.
  *
- * An encrypted index has the payload key of each object, so their chunks vouch for the blocks, and no header is fetched.
+ * An encrypted index contains each object's payload key. Decryption then authenticates the
+ * blocks, and the objects' headers are not fetched.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -24,10 +28,13 @@
 #include "source/source.h"
 
 #define RUNS_MAX 8u
-/* A run is asked for when no more than this comes before it: servers hang up on those who do not read. */
+/* Maximum prefetch distance. Servers close connections that are left unread. */
 #define AHEAD_BYTES (8 * DC_MIB)
 #define INDEX_PIECE (32 * DC_KIB)
-/* A look reads no more of the index, and then does not tell the size: an agent looks at many sources at once. */
+/*
+ * A probe stops reading the index after this many blocks and leaves the size unknown, because
+ * an agent probes many sources at once.
+ */
 #define LOOK_BLOCKS 4096u
 
 struct source_chain {
@@ -35,30 +42,30 @@ struct source_chain {
     struct dc_loop *loop;
     struct dc_waker waker;
     struct dc_source_copy spec;
-    struct dc_source_options options; /* of the runs */
+    struct dc_source_options options; /* Options for reading the backup's objects. */
     bool owns_http;
-    bool looks;         /* only the head is wanted */
-    uint64_t head_left; /* bytes to hand out, when only the head is wanted */
+    bool looks;         /* Only the start of the stream is needed. */
+    uint64_t head_left; /* Bytes left to deliver in a probe. */
 
-    struct dc_source *index_source; /* NULL: the index is read */
+    struct dc_source *index_source; /* NULL once the index has been read. */
     struct dc_chain_parser parser;
     struct dc_chain_index index;
-    struct stored_checksum checksum; /* of an encrypted index */
+    struct stored_checksum checksum; /* Checksum of the index, if it is encrypted. */
 
-    unsigned compared; /* objects whose own index was compared with this one */
+    unsigned compared; /* Number of earlier indexes compared with this one. */
     struct dc_chain_index earlier;
-    struct dc_source *earlier_source; /* NULL: none is being read */
+    struct dc_source *earlier_source; /* The earlier index being read, or NULL. */
 
     struct run {
         struct dc_source *source;
-        size_t end; /* the block behind its last */
+        size_t end; /* One past the run's last block. */
     } runs[RUNS_MAX];
     unsigned n_runs;
-    size_t asked;         /* blocks that are handed out, or in runs */
-    uint64_t asked_bytes; /* of these */
+    size_t asked;         /* Number of blocks requested so far. */
+    uint64_t asked_bytes; /* Total size of the requested blocks. */
 
-    size_t block;         /* that is being handed out */
-    uint64_t block_bytes; /* of it, so far */
+    size_t block;         /* Index of the block being delivered. */
+    uint64_t block_bytes; /* Bytes of the current block delivered so far. */
     struct dc_digest *digest;
 };
 
@@ -72,7 +79,7 @@ static int open_object(const struct source_chain *s, const char *url, struct dc_
         s->loop, &spec, &s->options, s->waker, ret, err);
 }
 
-/* Of an object: its holes are bytes like others. */
+/* Pulls from an object, expanding holes into zero bytes. */
 static enum dc_pull pull_bytes(struct source_chain *s, struct dc_source *from,
                                struct dc_span *span, struct dc_err *err)
 {
@@ -91,7 +98,7 @@ static bool has_enough_for_look(const struct source_chain *s)
     return s->looks && s->index.n_blocks >= LOOK_BLOCKS;
 }
 
-/* Into the parser. END: it is read. */
+/* Feeds an index to the parser. Returns DC_PULL_END when done. */
 static enum dc_pull read_text(struct source_chain *s, struct dc_source *from,
                               struct dc_err *err)
 {
@@ -128,7 +135,10 @@ static enum dc_pull read_index(struct source_chain *s, struct dc_err *err)
     return DC_PULL_END;
 }
 
-/* "../monday/disk.zst" was stored with "../monday/disk.decant-chain". */
+/*
+ * Opens an earlier backup's index. For "../monday/disk.zst", that is
+ * "../monday/disk.decant-chain".
+ */
 static int open_earlier_index(struct source_chain *s, struct dc_err *err)
 {
     const char *object = s->index.objects[s->compared].reference, *dot = strrchr(object, '.');
@@ -151,7 +161,10 @@ static void close_earlier_index(struct source_chain *s)
     dc_chain_index_done(&s->earlier);
 }
 
-/* END: done. The disk does not need these indexes, so one that is missing or damaged is passed over. */
+/*
+ * Cross-checks a version 1 index against the earlier backups' indexes. Returns DC_PULL_END when
+ * done. Missing or damaged ones are skipped, since the restore does not need them.
+ */
 static enum dc_pull compare_earlier_indexes(struct source_chain *s, struct dc_err *err)
 {
     if (s->index.version != 1 || s->looks)
@@ -172,9 +185,12 @@ static enum dc_pull compare_earlier_indexes(struct source_chain *s, struct dc_er
     return DC_PULL_END;
 }
 
-/* --- Runs --- */
+/* --- Runs of adjacent blocks --- */
 
-/* An object that differs from what the index says stays so: starting over does not help. */
+/*
+ * Adds the object's name to `err`. An object that does not match the index is reported as
+ * corrupt, because restarting would not help.
+ */
 static enum dc_pull fail_block(const struct source_chain *s, size_t block, struct dc_err *err)
 {
     if (err->kind == DC_CHANGED)
@@ -230,7 +246,7 @@ static void close_first_run(struct source_chain *s)
 
 /* --- Blocks --- */
 
-/* These bytes of the block have come. */
+/* Hashes data of the current block, and verifies the checksum once the block is complete. */
 static int check_bytes(struct source_chain *s, const struct dc_span *span, struct dc_err *err)
 {
     const struct dc_chain_block *b = &s->index.blocks[s->block];
@@ -253,7 +269,10 @@ static int check_bytes(struct source_chain *s, const struct dc_span *span, struc
     return 0;
 }
 
-/* END: of the first run, whose connection then serves another. */
+/*
+ * Pulls from the oldest run of blocks. Returns DC_PULL_END at its end, when its connection can
+ * be reused.
+ */
 static enum dc_pull pull_run(struct source_chain *s, struct dc_span *span, struct dc_err *err)
 {
     const bool complete = s->block == s->runs[0].end;
@@ -349,11 +368,12 @@ int dc_source_chain_open(struct dc_loop *loop, const struct dc_source_spec *spec
                                .head_left =
                                    options->head_bytes ? options->head_bytes : UINT64_MAX,
                                .parser.index = &s->index};
-    if (options->head_bytes > 0) /* who looks asks again by himself */
+    if (options->head_bytes > 0) /* The caller of a probe does its own retries. */
         s->options.max_tries = 0;
     s->options.head_bytes = s->options.total_bytes = 0;
     s->options.keeps = 0;
-    s->options.ranges = DC_RANGES_TRUSTED; /* its blocks lie here and there in many objects */
+    /* The blocks are scattered over many objects, so range requests are essential. */
+    s->options.ranges = DC_RANGES_TRUSTED;
     s->options.outcome = NULL;
     s->options.buffer_bytes = 2 * options->buffer_bytes / RUNS_MAX;
     if (dc_source_copy_make(spec, &s->spec, err) != 0 ||

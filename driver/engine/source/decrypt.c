@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/decrypt.c - the plain bytes of an encrypted file that another source reads. */
+/* source/decrypt.c - decrypts the data read by another source. */
 #include "source/decrypt.h"
 
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 
-/* --- The checksum of what is stored --- */
+/* --- Checksum of the encrypted data --- */
 
 int stored_checksum_init(struct stored_checksum *c, const char *checksum, struct dc_err *err)
 {
@@ -57,8 +57,8 @@ struct source_decrypt {
     struct dc_source *stored;
     struct dc_age_reader *reader;
     struct stored_checksum checksum;
-    uint64_t head_bytes; /* only so many stored bytes are asked for; 0: all */
-    bool has_ended;      /* stored has */
+    uint64_t head_bytes; /* Limit on the encrypted bytes to read, or 0 for all. */
+    bool has_ended;      /* The encrypted input has ended. */
 };
 
 static void learn_from_stored(struct source_decrypt *s)
@@ -86,7 +86,10 @@ static int end_stored(struct source_decrypt *s, struct dc_err *err)
     return stored_checksum_end(&s->checksum, &s->src, err);
 }
 
-/* SPAN: it has moved on, if only to its end. */
+/*
+ * Feeds input to the decryptor. Returns DC_PULL_SPAN on any progress, including reaching the
+ * end of the input.
+ */
 static enum dc_pull pull_stored(struct source_decrypt *s, struct dc_err *err)
 {
     struct dc_span part = {0};

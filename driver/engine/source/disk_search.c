@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/disk_search.c - layers put on top of one another, as far as /disk/ is concerned. */
+/* source/disk_search.c - applies the overlay rules of image layers to /disk/. */
 #include "source/disk_search.h"
 
 #include <stdio.h>
@@ -12,9 +12,9 @@
 #define FOLDER     "disk"
 #define REMOVED    ".wh."
 #define OPAQUE     ".wh..wh..opq"
-#define HIDDEN_MAX 4096 /* entries below /disk/, which has one file in an image with a disk */
+#define HIDDEN_MAX 4096 /* Limit on entries under /disk/, which normally contains one file. */
 
-/* "./disk//a/./b/" is "disk/a/b". */
+/* Normalizes a path: "./disk//a/./b/" becomes "disk/a/b". Rejects "..". */
 static int clean_path(const char *path, char ret[DC_TAR_PATH], struct dc_err *err)
 {
     size_t len = 0;
@@ -73,7 +73,7 @@ static int hide(struct dc_disk_search *s, const char *path, bool itself, bool be
     return 0;
 }
 
-/* *ret: the entry was a mark, which hides something in lower layers. */
+/* If `path` is a whiteout, records what it hides in lower layers and sets `*ret`. */
 static int take_mark(struct dc_disk_search *s, char *path, bool *ret, struct dc_err *err)
 {
     char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
@@ -89,7 +89,7 @@ static int take_mark(struct dc_disk_search *s, char *path, bool *ret, struct dc_
     return hide(s, path, true, true, err);
 }
 
-/* By its path below /disk/, or all of it. */
+/* Matches `path` against the requested name, which is either absolute or relative to /disk/. */
 static bool is_wanted(const struct dc_disk_search *s, const char *path)
 {
     const char *wanted = s->wanted ? s->wanted : "";

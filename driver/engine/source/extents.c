@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/extents.c - the files that a VMDK descriptor names beside itself, one after the other as one source.
+ * source/extents.c - concatenates the extent files listed in a VMDK descriptor into one source.
  *
- *   survey   the first sector of each file: its size, its version and its header
- *   read     one file at a time, which has to be of that version still
+ * A first pass reads one sector of each file to learn its size, version and header. The files
+ * are then read one at a time, and must still have those versions.
  *
- * It seeks whatever the server can do: without ranges, a file is read from its start, and on from there while the
- * seeks go forward.
+ * Seeking works even without range requests: the file is then read from its start, and forward
+ * seeks skip data.
  */
 #include "source/extents.h"
 
@@ -22,26 +22,27 @@
 #include "source/sibling.h"
 
 #define VALIDATOR "extents:"
-enum { LOOKS_MOST = 4 }; /* at once: a disk may have a thousand files */
+enum { LOOKS_MOST = 4 }; /* Files probed concurrently. A disk may have a thousand. */
 
 struct extent_files {
     struct dc_source src;
     struct dc_loop *loop;
     struct dc_waker waker;
     struct dc_source_copy spec;
-    struct dc_source_options options; /* of the files */
+    struct dc_source_options options; /* Options for reading the extent files. */
     bool owns_http;
     struct dc_vmdk_layout *layout;
 
-    struct dc_source *looks[LOOKS_MOST]; /* of extent i at i % LOOKS_MOST */
-    size_t surveyed, asked;              /* extents */
-    uint8_t head[DC_VMDK_SECTOR];        /* of the next one to survey */
+    struct dc_source *looks[LOOKS_MOST]; /* The probe of extent i is at index i % LOOKS_MOST. */
+    size_t surveyed, asked;              /* Number of extent probes finished and started. */
+    uint8_t head[DC_VMDK_SECTOR];        /* First sector of the extent being probed. */
     size_t have;
 
-    uint64_t pos, end;             /* next byte to hand out; end of the window */
-    struct dc_vmdk_extent *extent; /* whose file is open */
-    struct dc_source *file;        /* NULL: none is */
-    uint64_t file_pos, file_end;   /* in it: its next byte; end of what it was asked for */
+    uint64_t pos, end;             /* Next offset to deliver, and end of the range to read. */
+    struct dc_vmdk_extent *extent; /* The extent that `file` belongs to. */
+    struct dc_source *file;        /* The open extent file, or NULL. */
+    /* Next offset in `file`, and end of the range requested from it. */
+    uint64_t file_pos, file_end;
 };
 
 bool dc_extents_is_validator(const char *validator)
@@ -79,7 +80,7 @@ static enum dc_pull fail_extent(const struct dc_vmdk_extent *x, struct dc_err *e
     return DC_PULL_FAIL;
 }
 
-/* --- The survey --- */
+/* --- Probing the extent files --- */
 
 static enum dc_pull fail_survey(const struct extent_files *s, const struct dc_vmdk_extent *x,
                                 struct dc_err *err)
@@ -154,7 +155,10 @@ static int add_to_hash(char sum[DC_SHA256_HEX], uint64_t bytes, const char *vali
     return dc_sha256_hex(text, strlen(text), sum, err);
 }
 
-/* One checksum after the other, each with that before it. "": a file has no validator. */
+/*
+ * Builds the source's validator by hashing those of all files in turn. Leaves it empty if any
+ * file lacks one.
+ */
 static int join_validators(struct extent_files *s, struct dc_err *err)
 {
     char sum[DC_SHA256_HEX], of_all[DC_SHA256_HEX];
@@ -227,7 +231,7 @@ static uint64_t count_bytes(const struct dc_vmdk_layout *layout)
     return last->file_off + last->file_bytes;
 }
 
-/* The extent whose file has the byte at pos. */
+/* Returns the extent whose file contains offset `s->pos`. */
 static struct dc_vmdk_extent *find_file(const struct extent_files *s)
 {
     size_t low = 0, high = s->layout->n;
@@ -240,7 +244,10 @@ static struct dc_vmdk_extent *find_file(const struct extent_files *s)
     return &s->layout->extents[low];
 }
 
-/* Have s->file bring the byte at pos: next, or later if it cannot seek. */
+/*
+ * Opens the file that contains `s->pos` and seeks there. An unseekable file is left at or
+ * before that offset.
+ */
 static int approach_position(struct extent_files *s, struct dc_err *err)
 {
     struct dc_vmdk_extent *x = find_file(s);
@@ -262,7 +269,10 @@ static int approach_position(struct extent_files *s, struct dc_err *err)
     return dc_stage_seek(&s->file->st, at, end - at, err);
 }
 
-/* The last bytes that were asked of it have come. A local file tells only at its end whether it has changed. */
+/*
+ * Called at the end of a range. Pulls the end of a local file, which makes the file source
+ * check for modifications.
+ */
 static enum dc_pull finish_file(struct extent_files *s, struct dc_err *err)
 {
     char byte = 0;
@@ -277,7 +287,9 @@ static enum dc_pull finish_file(struct extent_files *s, struct dc_err *err)
                                                                    : DC_PULL_SPAN;
 }
 
-/* The next bytes of the file, which may be before pos. */
+/*
+ * Pulls from the open extent file. If the file is unseekable, the data may lie before `s->pos`.
+ */
 static enum dc_pull pull_file(struct extent_files *s, struct dc_span *span, struct dc_err *err)
 {
     const uint64_t at = s->extent->file_off + s->file_pos;
@@ -313,7 +325,8 @@ static enum dc_pull extents_pull(struct dc_stage *st, struct dc_span *span, stru
     do {
         got = approach_position(s, err) == 0 ? pull_file(s, span, err) : DC_PULL_FAIL;
         if (got == DC_PULL_FAIL && s->file && s->file->whole_only) {
-            dc_err_clear(err); /* the server has no ranges, whatever it had said */
+            /* The server advertised ranges but does not honour them. Read sequentially. */
+            dc_err_clear(err);
             close_file(s, &s->file);
             s->extent->seekable = false;
             got = DC_PULL_SPAN;
@@ -339,7 +352,7 @@ static int extents_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct 
     return 0;
 }
 
-/* --- Opening it --- */
+/* --- Opening and closing --- */
 
 static void extents_close(struct dc_stage *st)
 {
@@ -384,7 +397,7 @@ int dc_source_extents_open(struct dc_loop *loop, const struct dc_source_spec *sp
                                .owns_http = !options->http && dc_source_has(spec, DC_TRAIT_WEB),
                                .layout = dc_vmdk_layout_ref(layout),
                                .end = UINT64_MAX};
-    if (options->head_bytes > 0) /* who only looks asks again */
+    if (options->head_bytes > 0) /* The caller of a probe does its own retries. */
         s->options.max_tries = 0;
     s->options.head_bytes = 0;
     s->options.keeps = 0;

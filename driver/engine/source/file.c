@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/file.c - a regular file or block device on this machine, a volume, or the disk of an image.
+ * source/file.c - reads a local file or block device, a volume, or the disk of a mounted image.
  *
- * Reads block for as long as the disk does. Holes of a sparse file are not read: they are spans
- * of zeros. A file that changes while it is read is noticed by size and modification time, at the
- * last byte of each range; what writes into a device meanwhile is not.
+ * Reads are blocking. Holes in sparse files are returned as zero spans without being read. A
+ * file's size and modification time are checked at the end of each range to detect changes.
+ * Concurrent writes to a block device are not detected.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -26,38 +26,42 @@
 #include "location/kinds.h"
 #include "source/source.h"
 
-/* --- Where a sparse file has data, asked as it is read --- */
+/* --- Finding holes in sparse files --- */
 
 struct source_extents {
     int fd;
-    uint64_t size; /* of the file */
-    bool blind;    /* the file system cannot tell: all is data */
-    bool hole;     /* [from, to) is one; else it is data       */
+    uint64_t size; /* File size. */
+    bool blind;    /* Holes cannot be detected, so treat everything as data. */
+    bool hole;     /* Whether [from, to) is a hole or data. */
     uint64_t from, to;
-    uint64_t unseen; /* bytes that are taken for data behind many small holes */
+    uint64_t unseen; /* Bytes assumed to be data after a long series of small holes. */
 };
 
-enum { SMALL_HOLES_AT_ONCE = 64 }; /* a bound for one look; the next goes on */
+enum { SMALL_HOLES_AT_ONCE = 64 }; /* Maximum small holes skipped by one data_end() call. */
 /*
- * Where one look has found small holes alone, more would cost as much as the reading. What is taken
- * for data instead doubles with each such look, up to so much: more zeros than that are never read.
+ * When a scan finds only small holes, scanning further costs as much as reading, so the
+ * following bytes are assumed to be data. The amount doubles with each such scan, within these
+ * limits, which bounds the zeros read needlessly.
  */
 #define UNSEEN_LEAST (4 * DC_MIB)
 #define UNSEEN_MOST  (64 * DC_MIB)
 
-/* Where the next data or hole begins, at pos or behind it, at most at the size. */
+/*
+ * Returns the offset of the next data or hole at or after `pos`, or the file size if there is
+ * none.
+ */
 static uint64_t extent_next(struct source_extents *e, uint64_t pos, int whence)
 {
     off_t at = lseek(e->fd, (off_t)pos, whence);
 
     if (at >= 0)
         return DC_MIN((uint64_t)at, e->size);
-    if (errno != ENXIO) /* ENXIO: there is none up to the end */
+    if (errno != ENXIO) /* ENXIO means no match before the end of the file. */
         e->blind = true;
     return e->size;
 }
 
-/* Data begins at pos: to the next hole that is worth it. */
+/* Returns where the data at `pos` ends, ignoring holes smaller than SOURCE_HOLE_MIN. */
 static uint64_t data_end(struct source_extents *e, uint64_t pos)
 {
     uint64_t end = pos;
@@ -70,7 +74,7 @@ static uint64_t data_end(struct source_extents *e, uint64_t pos)
             e->unseen = 0;
             return end;
         }
-        end = data; /* at the size: the small hole is the last */
+        end = data; /* Equals the file size if the file ends with this hole. */
     }
     e->unseen = DC_MIN(DC_MAX(2 * e->unseen, UNSEEN_LEAST), UNSEEN_MOST);
     return end + DC_MIN(e->unseen, e->size - end);
@@ -83,13 +87,13 @@ static void extents_find(struct source_extents *e, uint64_t pos)
     e->from = pos;
     e->hole = data - pos >= SOURCE_HOLE_MIN;
     e->to = e->hole ? data : data_end(e, data);
-    if (e->to <= pos) /* the file changes meanwhile */
+    if (e->to <= pos) /* The file is being modified. */
         e->blind = true;
 }
 
 /*
- * Whether pos, below size, is in a hole, and where that hole or data ends: above pos.
- * By SEEK_DATA and SEEK_HOLE of lseek(2), with small holes left out.
+ * Returns true if `pos`, which must be within the file, is in a hole. Sets `*ret_end` to the
+ * end of that hole or data extent, always after `pos`. Small holes count as data.
  */
 static bool source_extents_hole(struct source_extents *e, uint64_t pos, uint64_t *ret_end)
 {
@@ -104,15 +108,17 @@ static bool source_extents_hole(struct source_extents *e, uint64_t pos, uint64_t
 struct source_file {
     struct dc_source src;
     int fd;
-    uint64_t pos, end; /* bytes; end is the size, or where the head ends */
-    bool is_head;      /* only the head is looked at, and may be of a file that grows */
+    uint64_t pos, end; /* Current offset, and end of the range to read. */
+    /* Only the start of the file is being probed, so the file is allowed to grow. */
+    bool is_head;
     enum dc_source_kind kind;
     struct source_extents extents;
 };
 
 /*
- * What must stay the same while the file is read; "": nobody can say. A volume's device has another
- * number, and its file another file system, each time that it is attached. An image does not change.
+ * Builds a string that identifies the file's version, or "" if there is no way to tell. Volumes
+ * omit the device number, which changes with every attachment. Mounted images are immutable, so
+ * they use `wanted`.
  */
 static void file_validator(const struct stat *st, enum dc_source_kind kind, uint64_t size,
                            const char *wanted, char ret[256])
@@ -145,7 +151,10 @@ static int file_unchanged(const struct source_file *s, struct dc_err *err)
     return 0;
 }
 
-/* Who reads an image by ranges has all with their last bytes, and never pulls the end. */
+/*
+ * Completes a span. Checks for modification with the last span of each range, because callers
+ * that read by range never pull until DC_PULL_END.
+ */
 static enum dc_pull file_span(struct source_file *s, struct dc_span *span,
                               enum dc_span_kind kind, uint64_t len, struct dc_err *err)
 {
@@ -240,7 +249,10 @@ static enum dc_err_kind open_kind(int sys)
     return sys == EACCES || sys == EPERM ? DC_DENIED : DC_REMOTE;
 }
 
-/* Whoever writes a volume can replace its disk.img after the agent has looked at it. */
+/*
+ * Opens the source. A volume's disk.img must be checked to be a regular file here, because the
+ * volume's user can replace it after the agent has inspected it.
+ */
 static int open_path(const struct dc_source_spec *spec)
 {
     if (dc_source_has(spec, DC_TRAIT_VOLUME) && dc_ends_with(spec->url, "/" DC_IMAGE_NAME))
@@ -248,7 +260,7 @@ static int open_path(const struct dc_source_spec *spec)
     return dc_broker_open_source(spec->url, O_NONBLOCK);
 }
 
-/* A file never answers WAIT: nobody has to be woken. */
+/* A file source never returns DC_PULL_WAIT, so it needs no loop or waker. */
 int dc_source_file_open(struct dc_loop *loop, const struct dc_source_spec *spec,
                         const struct dc_source_options *options, struct dc_waker waker,
                         struct dc_source **ret, struct dc_err *err)
@@ -281,7 +293,7 @@ int dc_source_file_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     s->end = options->head_bytes ? DC_MIN(options->head_bytes, info.served_bytes)
                                  : info.served_bytes;
     s->is_head = s->end < info.served_bytes;
-    (void)posix_fadvise(s->fd, 0, 0, POSIX_FADV_SEQUENTIAL); /* a hint */
+    (void)posix_fadvise(s->fd, 0, 0, POSIX_FADV_SEQUENTIAL);
     *ret = &s->src;
     return 0;
 }

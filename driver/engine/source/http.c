@@ -1,30 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/http.c - a GET whose body is pulled, and which goes on after a broken connection.
+ * source/http.c - an HTTP download that resumes after a broken connection.
  *
- *   asking -> flowing -> ended      (a seek: asking again)
- *      ^         |
- *      +- waiting+   (backoff, or as long as Retry-After says)
+ *   requesting -> receiving -> ended     (a seek starts a new request)
+ *       ^             |
+ *       +-- waiting <-+                  (backoff, or Retry-After)
  *
- * While it flows, parts may take over from the one stream: source/ahead.h. A seek is served from
- * the head cache or the standby where those are near, and by a range request otherwise.
+ * Parallel range requests may take over from the single stream (source/ahead.h). A seek is
+ * served from the cached start of the file or from the paused standby response if either is
+ * close enough, and by a range request otherwise.
  *
- * The rest of a window is asked for with Range and If-Range, so that two versions of a file are
- * never mixed: a 206 has to begin at the byte that is missing and has to be of the same total; a
- * 200 has to have the same validator, and its first bytes are skipped. Without a validator that
- * stands for one version there is no seek, and a broken download starts over: when the bytes that had
- * come already come again, the rest belongs to them. RFC 9110 sections
- * 8.8.2.2 (dates that do), 13.1.5 (If-Range), 14.2 (Range), 15.3.7 (206), 15.5.17 (416).
+ * Downloads resume with Range and If-Range, so that two versions of a file are never mixed. A
+ * 206 must start at the first missing byte and report the same total size. A 200 must have the
+ * same validator, and the bytes already received are skipped. Without a strong validator, the
+ * source cannot seek and a broken download restarts. It continues only if the bytes received
+ * earlier arrive again unchanged. See RFC 9110, sections 8.8.2.2 (strong dates), 13.1.5
+ * (If-Range), 14.2 (Range), 15.3.7 (206) and 15.5.17 (416).
  *
- * Where the url redirects, all connections stay with the mirror that has answered. When that fails or
- * refuses, the url is asked again, for it may name another one. Mirrors have the date of a file in
- * common, and each may have an ETag of its own. If a validator differs, the owner of the source says whether a
- * checksum at the end, or the bytes that had come already, tell that it is the same file: other_tag in
- * source.h.
+ * After a redirect, all connections use the mirror that responded. If that mirror fails, the
+ * original URL is requested again, since it may redirect elsewhere. Mirrors share a file's date
+ * but may have different ETags. If a validator differs, `other_tag` in source.h decides whether
+ * a final checksum or a comparison of the received bytes may establish that the file is the
+ * same.
  *
- * Ways to fail: the status says so (404, 401, 403, other 4xx; 408, 429 and 5xx are tried again),
- * the connection breaks or trickles too often, the source is no longer what it was, a seek finds a server
- * that does not honour ranges.
+ * The download fails on an error status (408, 429 and most 5xx are retried), after too many
+ * broken or stalled connections, if the file changes, or if a seek finds that the server
+ * ignores ranges.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -35,21 +36,27 @@
 #include "source/ahead.h"
 #include "source/http_source.h"
 
-enum { RING_BYTES = 64 * 1024 }; /* what curl hands out, 16 KiB at a time, fits some times */
+enum { RING_BYTES = 64 * 1024 }; /* Holds several of curl's 16 KiB chunks. */
 /* A one-time link cannot be requested again, so an early reconnect would fail the download. */
 enum { SINGLE_REQUEST_STALL_S = 600 };
 
-/* No look at a head, but somebody who goes on without letting buffers be kept: a decoder. */
+/*
+ * Enlarges the ring buffer for a consumer, such as a decoder, that reads beyond the header but
+ * does not lend buffers to receive into.
+ */
 static void http_widen(struct source_http *s, const struct dc_span *span)
 {
     if (span->keep || s->src.pulled < RING_BYTES ||
         s->buffer.ring.cap >= s->options.buffer_bytes)
         return;
     if (source_ring_resize(&s->buffer.ring, s->options.buffer_bytes) != 0)
-        s->options.buffer_bytes = 0; /* it is slower without, no more */
+        s->options.buffer_bytes = 0; /* Not fatal: the small buffer is only slower. */
 }
 
-/* Small pieces are held back until they make a whole pull: the format above then copies none. */
+/*
+ * Accumulates small chunks into a full span, so that the format stage does not have to copy
+ * them.
+ */
 static enum dc_pull http_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
 {
     struct source_http *s = (struct source_http *)st;
@@ -60,11 +67,12 @@ static enum dc_pull http_pull(struct dc_stage *st, struct dc_span *span, struct 
         return DC_PULL_FAIL;
     }
     if (last && receive_buffer_empty(&s->buffer)) {
-        if (s->state != HTTP_ENDED) { /* soon: its connection then serves the next window */
+        /* Let the response finish, so that its connection can be reused. */
+        if (s->state != HTTP_ENDED) {
             s->wanted = 1;
             return DC_PULL_WAIT;
         }
-        receive_buffer_reset(&s->buffer); /* what was kept is the caller's again */
+        receive_buffer_reset(&s->buffer); /* Borrowed buffers revert to the caller. */
         return DC_PULL_END;
     }
     http_widen(s, span);
@@ -75,7 +83,10 @@ static enum dc_pull http_pull(struct dc_stage *st, struct dc_span *span, struct 
         dc_loop_timer_arm(s->loop, &s->retry, 0);
     source_ahead_pulled(s);
     if (!served) {
-        /* Kept buffers are full or not; else so many bytes as the ring may ever hold. */
+        /*
+         * If the buffer was kept, wake when it is full, so any nonzero value will do. Otherwise
+         * wake when the ring holds enough for this pull.
+         */
         s->wanted = span->buf ? receive_buffer_enough(&s->buffer, span) : 1;
         return DC_PULL_WAIT;
     }
@@ -86,7 +97,9 @@ static enum dc_pull http_pull(struct dc_stage *st, struct dc_span *span, struct 
     return DC_PULL_SPAN;
 }
 
-/* Can a window that begins at off be had? Before the first answer only the server knows. */
+/*
+ * Checks that the source can seek to `off`. Before the first response, any offset is accepted.
+ */
 static int seek_check(const struct source_http *s, uint64_t off, struct dc_err *err)
 {
     if (!s->src.known || off == 0)
@@ -174,10 +187,15 @@ bool dc_source_http_rewind(struct dc_source *src)
     return dc_stage_seek(&src->st, 0, UINT64_MAX, &(struct dc_err){0}) == 0;
 }
 
-/* Later ranges would be refused too, and by then the server may have closed the standby. */
+/*
+ * Called when the server rejects a new standby request. Stops using ranges at once, because
+ * later ones would be rejected too, and by then the server may have closed the old standby
+ * response.
+ */
 static void leave_ranges(struct source_http *s)
 {
-    if (s->state == HTTP_IN_PARTS) { /* the stream renews its credentials, or falls back */
+    /* The main stream will renew its credentials or resume the paused response. */
+    if (s->state == HTTP_IN_PARTS) {
         source_ahead_stop(s);
         source_http_go_on(s, NULL, 0);
     } else if (s->state == HTTP_FLOWING && source_http_reads_forward(s)) {
@@ -191,7 +209,10 @@ static void http_close_at(struct source_http **s)
         http_close(&(*s)->src.st);
 }
 
-/* Connections of its own, or those of the fill: all its sources bring the same rules. */
+/*
+ * Sets up a private HTTP client or the fill's shared one. All sources that share a client set
+ * the same rate limit and address rules.
+ */
 static int http_connect(struct source_http *s, struct dc_err *err)
 {
     const struct dc_source_spec *spec = &s->spec.spec;
@@ -202,7 +223,7 @@ static int http_connect(struct source_http *s, struct dc_err *err)
     dc_http_limit(s->http, spec->bytes_per_s);
     if (dc_http_route(s->http, spec, err) != 0)
         return -1;
-    /* The store gets no tries of its own, since the source counts them. */
+    /* Store requests are not retried by the store, since the source does the retrying. */
     const struct dc_store_access access = {
         .loop = s->loop, .spec = spec, .http = s->http, .is_source = true};
     return source_object_open(&access, s->options.head_bytes > 0, &s->object, err);
@@ -237,9 +258,10 @@ int dc_source_http_open(struct dc_loop *loop, const struct dc_source_spec *spec,
         s->from = s->got = s->out = options->window_at;
         s->to = options->window_at + options->window_bytes;
     }
-    if (options->validator && options->part_number == 0) /* a part has an ETag of its own too */
+    /* A part of a multipart upload can have a different ETag from the object. */
+    if (options->validator && options->part_number == 0)
         snprintf(s->expected, sizeof s->expected, "%s", options->validator);
-    s->options.validator = NULL; /* the caller's; ours is in expected */
+    s->options.validator = NULL; /* The caller owns this string. Use the copy in `expected`. */
     if (dc_source_copy_make(spec, &s->spec, err) != 0 || http_connect(s, err) != 0 ||
         (options->part_number > 0 &&
          source_object_choose_part(s->object, options->part_number, err) != 0) ||

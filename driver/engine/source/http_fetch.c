@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/http_fetch.c - the connections of an http source, one after the other. See http.c. */
+/* source/http_fetch.c - the requests, retries and recovery of an HTTP source. See http.c. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,17 +19,28 @@
 /* --- The state --- */
 
 enum {
-    PATIENT_TRIES = 3,     /* as long is waited for a connection while others have theirs */
-    FIRST_MIRRORS = 3,     /* that may lack a file before it is taken for missing */
-    STANDBY_TRIES = 2,     /* retries of a range before the standby takes over */
-    REFUSED_S = 15,        /* for which the standby is then preferred */
-    RANGE_TEST_MS = 2000,  /* that a seek waits for the range test, plus some round trips */
-    PROBE_TEST_MS = 20000, /* a probe that waits leaves a warm cache for its fill */
-    TABLE_STALL_S = 5,     /* of a range, where the download can start over without a request */
+    /* Cap on the failure count, and thus the backoff, while other connections make progress. */
+    PATIENT_TRIES = 3,
+    FIRST_MIRRORS = 3, /* Mirrors to try before reporting a file as missing. */
+    /* Retries of a range request before resuming the paused standby response. */
+    STANDBY_TRIES = 2,
+    /* How long to prefer the standby response after a rejected range request. */
+    REFUSED_S = 15,
+    /* How long a seek waits for the range test, plus a few round trips. */
+    RANGE_TEST_MS = 2000,
+    /* A probe waits longer for the range test, which warms a caching proxy for the fill. */
+    PROBE_TEST_MS = 20000,
+    /*
+     * Stall timeout for reading image tables while the first response is still available as a
+     * fallback.
+     */
+    TABLE_STALL_S = 5,
     SLOW_HEADS_MOST = 2,
 };
-#define READ_THROUGH (128 * DC_KIB) /* a gap that costs less than a request */
-#define TESTED_LEAST (16 * DC_MIB)  /* a cache has a smaller file before many ranges follow */
+/* Reading through a gap of this size is cheaper than a new request. */
+#define READ_THROUGH (128 * DC_KIB)
+/* Smaller files skip the range test, since a caching proxy fetches them quickly. */
+#define TESTED_LEAST (16 * DC_MIB)
 
 uint64_t source_http_end(const struct source_http *s)
 {
@@ -56,13 +67,16 @@ bool source_http_can_rewind(const struct source_http *s)
     return s->head_cache.len > 0 && http_standby_covers(s, s->head_cache.len, UINT64_MAX);
 }
 
-/* Tables are being read, and the first response is still whole. */
+/*
+ * Returns true if the image's tables are being read and the whole first response is still
+ * available.
+ */
 static bool can_start_over(const struct source_http *s)
 {
     return !source_http_reads_forward(s) && source_http_can_rewind(s);
 }
 
-/* The file has been there, for this connection or for one before it. */
+/* Returns true if this source or an earlier attempt has seen the file. */
 static bool has_existed(const struct source_http *s)
 {
     return s->src.known || s->expected[0];
@@ -70,7 +84,7 @@ static bool has_existed(const struct source_http *s)
 
 static void http_fail(struct source_http *s, const struct dc_err *err)
 {
-    /* A server that specifies a time to come back does not want a plain GET either. */
+    /* A server that sends Retry-After would reject a plain GET too. */
     if (s->ranged && s->retry_after_s == 0) {
         source_http_note_ranges(s, DC_RANGES_FAILED);
         s->src.failed_at_range = err->kind != DC_NOT_FOUND && dc_err_http_status(err) != 401;
@@ -96,7 +110,7 @@ static void fail_for_plain_get(struct source_http *s)
     http_fail(s, &err);
 }
 
-/* --- A connection has ended too early --- */
+/* --- Retries --- */
 
 void source_http_again(struct dc_loop_timer *t)
 {
@@ -112,7 +126,10 @@ void source_http_again(struct dc_loop_timer *t)
     source_http_wake(s);
 }
 
-/* While other connections bring something it is worth waiting for this one. */
+/*
+ * Caps the failure count while other connections make progress, so that this one keeps
+ * retrying.
+ */
 static void check_other_connections(struct source_http *s)
 {
     uint64_t others = dc_http_received(s->http) - s->taken;
@@ -133,7 +150,10 @@ static void http_wait(struct source_http *s, unsigned attempt, const struct dc_e
     s->src.retries++;
 }
 
-/* Where the bytes so far can be recognised, a plain GET needs no help from the owner. */
+/*
+ * Stops retrying the current request. Resumes the standby response if possible, or restarts
+ * with a plain GET if the bytes received so far can be compared. Otherwise fails the source.
+ */
 static void give_up_request(struct source_http *s, const struct dc_err *err)
 {
     if (source_http_fall_back(s))
@@ -147,7 +167,10 @@ static void give_up_request(struct source_http *s, const struct dc_err *err)
     http_wait(s, 0, err);
 }
 
-/* A mirror does not have it, or not this version: the next one that the url names may. */
+/*
+ * Retries after a mirror lacked the file or this version, since the URL may lead to another
+ * mirror.
+ */
 static void http_refused(struct source_http *s, struct dc_err *err)
 {
     unsigned most = has_existed(s) ? s->options.max_tries
@@ -159,7 +182,7 @@ static void http_refused(struct source_http *s, struct dc_err *err)
         give_up_request(s, err);
 }
 
-/* Nobody waits a day for an answer; who has asked is told, and may ask again then. */
+/* Returns true if Retry-After is too long to wait for, and adds the retry time to `err`. */
 static bool comes_much_later(const struct source_http *s, struct dc_err *err)
 {
     char at[DC_RFC3339_SIZE];
@@ -173,11 +196,18 @@ static bool comes_much_later(const struct source_http *s, struct dc_err *err)
 
 static void http_retry(struct source_http *s, struct dc_err *err)
 {
-    if (s->got > s->got_before) /* some servers and proxies cut all after so many bytes */
+    /*
+     * Progress resets the count, because some servers and proxies cut off every response after
+     * a fixed size.
+     */
+    if (s->got > s->got_before)
         s->tries = 0;
     unsigned most = err->sys == DC_HTTP_LASTING && !has_existed(s) ? 1 : s->options.max_tries;
 
-    /* This is the last resort after all retries, and the server seems to be down. */
+    /*
+     * This plain GET follows a full series of retries, so the server is probably down. Give up
+     * sooner.
+     */
     if (s->options.ranges == DC_RANGES_TO_RESUME && !s->src.known && s->retry_after_s == 0)
         most = DC_MIN(most, (unsigned)STANDBY_TRIES);
 
@@ -206,34 +236,46 @@ static void http_retry(struct source_http *s, struct dc_err *err)
     http_wait(s, s->tries, err);
 }
 
-/* --- What the connection tells --- */
+/* --- Response callbacks --- */
 
-/* Are the bytes of this window to be known again, should they come again? */
+/* Returns true if received bytes must be hashed for comparison after a restart. */
 static bool is_remembered(const struct source_http *s)
 {
     return s->from == 0 && (!s->joins || s->src.other_tag != DC_OTHER_TAG_REFUSED);
 }
 
-/* Only the bytes themselves can tell whether what comes now is the file that had begun. */
+/*
+ * Returns true if the download must restart at byte 0 and compare content, because no validator
+ * can show that the file is unchanged.
+ */
 static bool starts_over(const struct source_http *s)
 {
     return s->src.known && !s->joins && s->from == 0 && s->got > 0;
 }
 
-/* Has If-Range been sent, or is it to be? What the caller expects may be a date that joins not. */
+/*
+ * Returns true if the request uses If-Range or If-Match. Before the first response, that needs
+ * an ETag, because an expected date may be a weak validator.
+ */
 static bool http_vouched(const struct source_http *s)
 {
     return s->ranged && !s->src.moved && (s->src.known ? s->joins : s->expected[0] == '"');
 }
 
-/* It is refused for its ETag or date alone: another mirror, or another version? */
+/*
+ * Returns true if the response has the right size but a different ETag or date, which can mean
+ * another mirror or a new version.
+ */
 static bool is_renamed(const struct source_http *s, const struct dc_http_head *head)
 {
     return s->err.kind == DC_CHANGED && s->total > 0 &&
            http_response_get_version(head).bytes == s->total;
 }
 
-/* The owner has a way to tell which: ask for what is missing in that way. */
+/*
+ * Returns true if the download may continue despite a changed validator, because a checksum or
+ * content comparison will detect a different file.
+ */
 static bool can_move(const struct source_http *s)
 {
     return s->src.renamed && s->src.known && s->joins && !s->src.moved &&
@@ -257,7 +299,7 @@ static void learn_file(struct source_http *s, const struct dc_http_head *head,
     const struct dc_version version = http_response_get_version(head);
 
     dc_version_print(&version, s->src.validators);
-    /* Of an object there are no mirrors: its ETag tells versions apart. */
+    /* Objects in a bucket have no mirrors, so always prefer their ETag. */
     http_response_learn(head, s->object ? "\"" : expected, &s->src.info);
     if (s->object)
         (void)snprintf(s->src.info.digest, sizeof s->src.info.digest, "%s", s->object->digest);
@@ -288,7 +330,7 @@ static bool on_head(void *arg, const struct dc_http_head *head)
     dc_blob_auth_take_head(&s->auth, head);
     s->retry_after_s = head->retry_after_s;
     s->redirected = head->redirected;
-    /* A signed link may be good for one range, one use or a short time. */
+    /* A signed URL may be valid for only one range, one use or a short time. */
     s->link_is_stale = head->remembered && head->status / 100 == 4 && head->status != 429;
     if (http_response_check(head, &wish, &s->skip, &s->err) != 0) {
         s->src.renamed = is_renamed(s, head);
@@ -303,8 +345,9 @@ static bool on_head(void *arg, const struct dc_http_head *head)
         s->options.on_head(s->options.arg, head);
     if (!s->src.known)
         learn_file(s, head, wish.validator);
+    /* The first response had no length, so use Content-Range. */
     if (s->total == 0 && head->status != 200)
-        s->total = head->range_total; /* where the whole did not tell, the rest has to */
+        s->total = head->range_total;
     s->part = head->status == 206;
     s->response_end =
         s->part && head->range_last + 1 != s->total ? head->range_last + 1 : UINT64_MAX;
@@ -318,10 +361,13 @@ static bool on_head(void *arg, const struct dc_http_head *head)
     if (s->comparing)
         source_prefix_restart(s->prefix);
     s->state = HTTP_FLOWING;
-    return head->status != 416; /* the body of that is no part of the file */
+    return head->status != 416; /* The body of a 416 is not file data. */
 }
 
-/* The first bytes of a download that starts over. False: they are others than before. */
+/*
+ * Hashes the repeated bytes of a restarted download. Returns false if they turn out to differ
+ * from the first attempt.
+ */
 static bool compare_prefix(struct source_http *s, const void *data, size_t len)
 {
     source_prefix_compare(s->prefix, data, len);
@@ -352,7 +398,10 @@ size_t source_http_put(struct source_http *s, const char *data, size_t len)
     return took;
 }
 
-/* The rest of the response may serve the next window. used: bytes of the current piece. */
+/*
+ * Tries to keep the rest of the response for the next seek. `used` is how much of the current
+ * chunk has been consumed.
+ */
 static bool pause_after_window(struct source_http *s, size_t used)
 {
     s->skip = used;
@@ -378,12 +427,15 @@ static enum dc_http_take on_body(void *arg, const void *data, size_t len)
     size_t want = DC_MIN(len - skip, s->to - s->got);
     size_t took = source_http_put(s, (const char *)data + skip, want);
 
-    /* What does not fit comes again as a whole, also the bytes of it that have been taken. */
+    /* After a pause, the whole chunk is delivered again, so skip the bytes already consumed. */
     s->skip = took < want ? skip + took : s->skip - skip;
     source_http_wake(s);
     if (took < want)
         return DC_HTTP_FULL;
-    /* A part ends by itself, and its connection can be used again; anything else is cut off. */
+    /*
+     * Let a 206 that ends with the range finish, so that its connection can be reused. Pause or
+     * abort any other response.
+     */
     const bool has_more = s->to < DC_MIN(s->response_end, s->total > 0 ? s->total : UINT64_MAX);
     if (s->got == s->to && has_more && pause_after_window(s, skip + took))
         return DC_HTTP_FULL;
@@ -393,11 +445,11 @@ static enum dc_http_take on_body(void *arg, const void *data, size_t len)
     return DC_HTTP_TAKEN;
 }
 
-/* The body has come to its end: is it all that was announced? */
+/* Handles the end of the body, and retries if it was truncated. */
 static void http_finish(struct source_http *s)
 {
     uint64_t end = source_http_end(s);
-    /* A whole file without a length ends where it ends; a part of it may have been cut short. */
+    /* Truncation cannot be detected in a 200 response of unknown length. */
     bool known = s->total > 0 || s->part;
 
     if (s->skip > 0 || (known && s->got < end && !s->options.only_head)) {
@@ -412,7 +464,7 @@ static void http_finish(struct source_http *s)
     source_http_wake(s);
 }
 
-/* At once, elsewhere. */
+/* Clears the error and sends a new request immediately. */
 static void ask_elsewhere(struct source_http *s)
 {
     struct dc_err err = {0};
@@ -422,14 +474,17 @@ static void ask_elsewhere(struct source_http *s)
         http_fail(s, &err);
 }
 
-/* Without a pause, in which another connection would leave its own link behind. */
+/*
+ * Requests the original URL for a fresh redirect. There is no delay, during which another
+ * connection could cache its own redirect target.
+ */
 static void ask_for_new_link(struct source_http *s)
 {
     s->src.retries++;
     ask_elsewhere(s);
 }
 
-/* To the mirror that has just answered. */
+/* Switches to the mirror that has just responded with a different validator. */
 static void http_move(struct source_http *s)
 {
     s->src.moved = true;
@@ -444,7 +499,7 @@ static void on_done(void *arg, int status, const struct dc_err *err)
     bool again =
         s->object && s->err.kind != DC_OK && source_object_explain(s->object, s->name, &s->err);
     struct dc_err why = s->err.kind != DC_OK ? s->err : *err;
-    /* What goes wrong behind the last byte that is wanted matters to nobody. */
+    /* Errors after the last required byte are ignored. */
     bool complete = s->state == HTTP_FLOWING && s->skip == 0 && s->got == source_http_end(s);
 
     if (err->kind == DC_TIMEOUT && status == 0 && s->spec.spec.stall_timeout_s == 0 &&
@@ -468,20 +523,21 @@ static void on_done(void *arg, int status, const struct dc_err *err)
 
     bool refused = s->redirected && s->err.kind != DC_OK;
     check_other_connections(s);
+    /* Some servers deny access when there are too many connections. */
     bool busy = (s->others > 0 || s->src.known) && !s->object && !s->options.denial_is_final &&
-                s->err.kind == DC_DENIED; /* so some say "too many" */
+                s->err.kind == DC_DENIED;
     dc_err_clear(&s->err);
     if (why.kind == DC_OK || complete)
         http_finish(s);
     else if (dc_blob_auth_renew(&s->auth))
-        s->state = HTTP_ASKING; /* on_prepared() follows */
+        s->state = HTTP_ASKING; /* on_prepared() will send the request. */
     else if (refused && s->link_is_stale)
         ask_for_new_link(s);
     else if (why.kind == DC_REMOTE || why.kind == DC_TIMEOUT || busy)
         http_retry(s, &why);
     else if (refused ||
              (why.kind == DC_CHANGED && !s->src.known && !s->object && s->options.outcome))
-        http_refused(s, &why); /* behind a load balancer, each server may have its own date */
+        http_refused(s, &why); /* Servers behind a load balancer may report different dates. */
     else
         give_up_request(s, &why);
 }
@@ -497,7 +553,7 @@ void source_http_quiet(struct dc_loop_timer *t)
     on_done(s, 0, &err);
 }
 
-/* --- Asking --- */
+/* --- Sending requests --- */
 
 static void on_prepared(void *arg, const struct dc_err *err)
 {
@@ -520,7 +576,7 @@ static void on_store_answer(void *arg)
     on_prepared(s, &err);
 }
 
-/* An object may need a token, or an answer of its store, before it can be asked for. */
+/* Fetches the access token or the metadata needed before a bucket object can be requested. */
 static int prepare_object(struct source_http *s, struct dc_err *err)
 {
     s->state = HTTP_ASKING;
@@ -567,7 +623,8 @@ static void resume_standby(struct source_http *s)
 bool source_http_fall_back(struct source_http *s)
 {
     if (can_start_over(s)) {
-        fail_for_plain_get(s); /* skipping to a table would lose the data before it */
+        /* Skipping ahead to an image table would discard the data before it. */
+        fail_for_plain_get(s);
         return true;
     }
     if (!http_standby_covers(s, s->got, source_http_end(s)))
@@ -581,7 +638,11 @@ bool source_http_fall_back(struct source_http *s)
     return true;
 }
 
-/* While tables are read, the standby stays within the head cache, so that it can start over. */
+/*
+ * Returns true if the paused standby response should be resumed instead of sending a request.
+ * While image tables are read, it must stay within the head cache, so that rewinding remains
+ * possible.
+ */
 static bool prefers_standby(const struct source_http *s)
 {
     const uint64_t gap = s->got - s->standby.current.at;
@@ -595,7 +656,10 @@ static bool prefers_standby(const struct source_http *s)
     return (s->has_sought && gap <= READ_THROUGH) || dc_clock_ms() < s->refused_until_ms;
 }
 
-/* False: the head cache lacks the next byte. */
+/*
+ * Delivers data from the cached start of the file. Returns false if the next byte must come
+ * from the network.
+ */
 static bool replay_head(struct source_http *s)
 {
     const uint64_t end = DC_MIN((uint64_t)s->head_cache.len, s->to);
@@ -675,7 +739,7 @@ void source_http_stop(struct source_http *s)
     s->wanted = 0;
 }
 
-/* --- Parts in place of the stream --- */
+/* --- Switching between the stream and parallel ranges --- */
 
 void source_http_pause_stream(struct source_http *s)
 {

@@ -1,24 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/http_head_cache.h - the first bytes of a file, so that seeks among them need no request.
+ * source/http_head_cache.h - caches the start of a file, so that seeks within it need no
+ * request.
  *
- * Most images have their tables there. Together with the standby, the cache also lets a download
- * start over on its first response.
+ * Most disk images keep their tables there. Together with the paused standby response, the
+ * cache also lets a download restart without a new request.
  */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-/* Begins as zeros. */
+/* Initialize to zero. */
 struct http_head_cache {
     char *data;
     size_t len, capacity;
 };
 
 /*
- * These bytes of the file have arrived. They are added if they continue the cache. A download that
- * continues beyond `most` bytes, or beyond the free memory, empties it.
+ * Appends data received at `off` if it is contiguous with the cache. Empties the cache if it
+ * would exceed `most` bytes or if allocation fails.
  */
 void http_head_cache_add(struct http_head_cache *cache, size_t most, uint64_t off,
                          const char *data, size_t len);

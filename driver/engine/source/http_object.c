@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/http_object.c - the stream of an object, and the questions to its store before it. */
+/*
+ * source/http_object.c - requests for a bucket object, and the metadata queries that precede
+ * them.
+ */
 #include "source/http_object.h"
 
 #include <stdio.h>
@@ -50,7 +53,7 @@ int source_object_open(const struct dc_store_access *access, bool wants_checksum
     return 0;
 }
 
-/* Takes query, where NULL is out of memory. */
+/* Takes ownership of `query`. NULL is treated as a failed allocation. */
 static int set_query(struct source_object *o, char *query, struct dc_err *err)
 {
     free(o->bucket.url.query);
@@ -63,7 +66,7 @@ int source_object_choose_part(struct source_object *o, unsigned number, struct d
     return set_query(o, dc_asprintf("partNumber=%u", number), err);
 }
 
-/* --- Questions to the store --- */
+/* --- Metadata queries --- */
 
 bool source_object_is_prepared(const struct source_object *o)
 {
@@ -82,7 +85,8 @@ int source_object_ask_store(struct source_object *o, struct dc_waker waker, stru
     c->waker = waker;
     dc_store_start(c);
     *err = c->err;
-    return c->over ? -1 : 0; /* a bucket answers later, unless it cannot be asked */
+    /* Bucket calls are asynchronous, so one that is already over has failed to start. */
+    return c->over ? -1 : 0;
 }
 
 static int take_versions(struct source_object *o, struct dc_err *err)
@@ -104,7 +108,7 @@ int source_object_take_answer(struct source_object *o, struct dc_err *err)
 {
     if (o->needs_oldest)
         return take_versions(o, err);
-    /* An error is ignored: the request for the object fails too, and learns the reason. */
+    /* Ignore errors. If the object is inaccessible, the download will report why. */
     if (o->question.object.algorithm)
         (void)dc_sha256_from_base64(o->question.object.checksum, o->digest);
     o->needs_checksum = false;
@@ -156,7 +160,7 @@ bool source_object_explain(struct source_object *o, const char *name, struct dc_
     dc_refusal_parse(o->refusal.data ? o->refusal.data : "", &why);
     if (dc_bucket_asks_again(&o->bucket, &o->request, o->status, o->said_region, &why))
         return true;
-    /* To a header that they do not know, Backblaze B2 answers 400 and Cloudflare R2 501. */
+    /* Backblaze B2 returns 400 for unknown headers, and Cloudflare R2 returns 501. */
     if (o->get == GET_WITH_CHECKSUM && (o->status == 400 || o->status == 501)) {
         o->get = GET_AGAIN_PLAIN;
         return true;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/http_pace.c - notices a server that is silent, or so slow that the download would never end. */
+/* source/http_pace.c - detects stalled and extremely slow downloads. */
 #include <stdio.h>
 
 #include "base/num.h"
@@ -7,8 +7,13 @@
 
 enum {
     LOOK_S = 2,
-    SLOW_BYTES = 1024, /* a second, of all connections together: 12 days for 1 GiB */
-    HEAD_TRICKLES = 3, /* who only looks at the head cannot tell that it waits */
+    /* Minimum bytes per second over all connections. At this rate, 1 GiB takes 12 days. */
+    SLOW_BYTES = 1024,
+    /*
+     * A probe fails after this many slow intervals, because it cannot report that it is
+     * waiting.
+     */
+    HEAD_TRICKLES = 3,
 };
 
 const char *source_http_time(uint64_t in_ms, char ret[DC_RFC3339_SIZE])
@@ -25,7 +30,7 @@ void source_http_watch_pace(struct source_http *s)
     dc_loop_timer_arm(s->loop, &s->quiet, LOOK_S * 1000);
 }
 
-/* A receiver that is full, or a limit of the rate, slows a server down too. */
+/* Returns true if our own full buffer or rate limit is slowing the download. */
 static bool is_held_back(const struct source_http *s)
 {
     const uint64_t limit = s->spec.spec.bytes_per_s;
@@ -34,7 +39,10 @@ static bool is_held_back(const struct source_http *s)
            dc_http_wait_ms(s->http) > 0 || (limit > 0 && limit < 2 * SLOW_BYTES);
 }
 
-/* Another connection, or another mirror, may be faster. What has trickled in is no progress. */
+/*
+ * Reports a timeout, since another connection or mirror may be faster. The few bytes received
+ * do not count as progress for the retry limit.
+ */
 static int give_up_connection(struct source_http *s, struct dc_err *err)
 {
     const unsigned seconds = s->pace.slow_looks * LOOK_S;
@@ -53,7 +61,10 @@ uint32_t source_http_get_stall_timeout(const struct source_http *s)
     return s->options.stall_timeout_s << s->slow_heads;
 }
 
-/* The text contains no deadline, because events and a PVC's last error outlive the connection. */
+/*
+ * Sets the wait message. It has no absolute deadline, because events and a PVC's last error
+ * outlive the connection.
+ */
 static void tell_wait(struct source_http *s, const char *what)
 {
     (void)snprintf(s->src.waits, sizeof s->src.waits,
@@ -61,7 +72,10 @@ static void tell_wait(struct source_http *s, const char *what)
                    source_http_get_stall_timeout(s));
 }
 
-/* Silence is ended by the request itself (stall_timeout_s in net/http.h), except on a standby. */
+/*
+ * Returns true if the request should be aborted as too slow. Complete silence is left to
+ * `stall_timeout_s` in net/http.h, except on a resumed standby response.
+ */
 static bool is_too_slow(const struct source_http *s)
 {
     return (s->options.head_bytes > 0 && s->pace.trickles >= HEAD_TRICKLES) ||

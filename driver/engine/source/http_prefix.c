@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/http_prefix.c - XXH64 of what has come, and of what comes again: 10 GB/s and no memory. */
+/* source/http_prefix.c - compares two downloads by XXH64, at 10 GB/s and without buffering. */
 #include "source/http_prefix.h"
 
 #include <stdlib.h>

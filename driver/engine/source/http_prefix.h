@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/http_prefix.h - a download that starts over: do its first bytes equal those that came before?
+ * source/http_prefix.h - checks that a restarted download repeats the bytes received earlier.
  *
- * If they do, the two make one file, whatever the server says of its version.
+ * If it does, the download can continue, whatever version the server reports.
  */
 #pragma once
 #include <stdbool.h>
@@ -10,14 +10,16 @@
 
 struct source_prefix;
 
-struct source_prefix *source_prefix_new(void); /* NULL: no memory */
+struct source_prefix *source_prefix_new(void); /* Returns NULL if out of memory. */
 void source_prefix_free(struct source_prefix *p);
-/* Nothing has come yet. */
+/* Forgets all bytes added so far. */
 void source_prefix_reset(struct source_prefix *p);
-/* Bytes that come for the first time. */
+/* Hashes bytes received for the first time. */
 void source_prefix_add(struct source_prefix *p, const void *data, size_t len);
-/* All of them come again, from the first one on. */
+/* Starts a comparison. Pass the repeated bytes, from offset 0, to source_prefix_compare(). */
 void source_prefix_restart(struct source_prefix *p);
 void source_prefix_compare(struct source_prefix *p, const void *data, size_t len);
-/* After as many bytes as have been added. */
+/*
+ * Returns true if the hashes match. Call once as many bytes have been compared as were added.
+ */
 bool source_prefix_same(const struct source_prefix *p);

@@ -13,7 +13,10 @@ static bool on_head(void *arg, const struct dc_http_head *head)
     return source_http_check_range(s, head, s->total - 1, s->total, &s->range_test.err) == 0;
 }
 
-/* A response without a length could go on for ever. */
+/*
+ * Aborts on more than the one requested byte, since a response without a length could be
+ * endless.
+ */
 static enum dc_http_take on_body(void *arg, const void *data, size_t len)
 {
     (void)arg;
@@ -29,7 +32,10 @@ static void on_done(void *arg, int status, const struct dc_err *err)
     test->req = NULL;
     if (test->err.kind == DC_OK)
         test->err = *err;
-    /* A proxy has tired of waiting for a cache. Another test would start another download. */
+    /*
+     * A proxy timed out waiting for a cache. Make the error permanent, because another test
+     * would start another full download.
+     */
     if (test->err.kind != DC_OK && (status == 206 || status == 504))
         test->err.kind = DC_UNSUPPORTED;
     test->state = test->err.kind == DC_OK ? RANGE_TEST_PASSED : RANGE_TEST_FAILED;

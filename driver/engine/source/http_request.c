@@ -29,8 +29,10 @@ int source_http_start_request(struct source_http *s, const struct http_wanted_ra
     const struct dc_source_spec *spec = &s->spec.spec;
     const bool is_all = r->from == 0 && r->to == s->total;
 
-    if (!s->object ||
-        s->object->encoding[0]) /* a header would be signed, and some proxies change this one */
+    /*
+     * S3 requests omit Accept-Encoding, because it would be signed and some proxies rewrite it.
+     */
+    if (!s->object || s->object->encoding[0])
         plain[n++] = s->object ? s->object->encoding : "Accept-Encoding: identity";
     if (r->to == UINT64_MAX)
         snprintf(range, sizeof range, "Range: bytes=%" PRIu64 "-", r->from);

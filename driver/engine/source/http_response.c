@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/http_response.c - what the head of an answer means for a download. */
+/* source/http_response.c - validates and interprets the response headers of a download. */
 #include "source/http_response.h"
 
 #include <inttypes.h>
@@ -11,7 +11,7 @@
 #include "base/err.h"
 #include "base/num.h"
 
-/* RFC 9110 section 8.8: weak tags may not be used to join parts. */
+/* Weak ETags must not be used to combine ranges (RFC 9110, section 8.8). */
 static bool has_strong_tag(const struct dc_http_head *head)
 {
     return head->etag && head->etag[0] == '"' && head->etag[strlen(head->etag) - 1] == '"';
@@ -65,7 +65,7 @@ static int status_check(const struct dc_http_head *head, const struct http_wish 
                                dc_fail_http(err, DC_DENIED, status,
                                             "%s answers %d (access denied)", wish->name,
                                             status));
-    if (status == 412) /* RFC 9110 section 13.1.1: what If-Match has named is gone */
+    if (status == 412) /* If-Match failed (RFC 9110, section 13.1.1). */
         return dc_fail_http(err, DC_CHANGED, status, "%s has changed", wish->name);
     if (status == 408 || status == 429 || (status >= 500 && status != 501 && status != 505))
         return dc_fail_http(err, DC_REMOTE, status,
@@ -77,8 +77,8 @@ static int status_check(const struct dc_http_head *head, const struct http_wish 
 }
 
 /*
- * Is it the version that is wanted? RFC 9110 section 15.3.7: a 206 must repeat the ETag; a date
- * may be left out where If-Range has vouched for it. A 416 need not repeat either.
+ * Checks that the response is for the expected file version. A 206 must repeat the ETag, but
+ * may omit the date after If-Range (RFC 9110, section 15.3.7). A 416 may omit both.
  */
 static int version_check(const struct dc_http_head *head, const struct http_wish *wish,
                          struct dc_err *err)
@@ -99,8 +99,8 @@ static int version_check(const struct dc_http_head *head, const struct http_wish
 }
 
 /*
- * 416: there is no such byte. Behind the last byte of a file that did not tell its length, that
- * is its end. RFC 9110 section 15.5.17: Content-Range says how long it is.
+ * Checks a 416 response. It is not an error if a download of unknown length resumed exactly at
+ * the end of the file. Content-Range gives the length (RFC 9110, section 15.5.17).
  */
 static int nothing_check(const struct dc_http_head *head, const struct http_wish *wish,
                          struct dc_err *err)
@@ -134,7 +134,10 @@ static bool is_wanted_part(const struct dc_http_head *head, const struct http_wi
            (head->content_length < 0 || (uint64_t)head->content_length == len);
 }
 
-/* A part: does it begin where ours ends, and is it of the same whole? It may be shorter. */
+/*
+ * Checks that a 206 response starts at the first missing byte. It may be shorter than
+ * requested.
+ */
 static int part_check(const struct dc_http_head *head, const struct http_wish *wish,
                       struct dc_err *err)
 {
@@ -160,7 +163,9 @@ static int part_check(const struct dc_http_head *head, const struct http_wish *w
     return 0;
 }
 
-/* The whole: nothing else was asked for, or the range was ignored. */
+/*
+ * Checks a 200 response, which means that no range was requested or that the server ignored it.
+ */
 static int whole_check(const struct dc_http_head *head, const struct http_wish *wish,
                        struct dc_err *err)
 {
@@ -174,10 +179,11 @@ static int whole_check(const struct dc_http_head *head, const struct http_wish *
 }
 
 /*
- * Servers name the first ones for files that are stored compressed (Apache: AddEncoding x-gzip .gz), and
- * then the bytes are the file. Where one has compressed on the way all the same, unpacking gives the image
- * too. Nothing here unpacks others. The last ones change no byte: object stores repeat what whoever
- * uploaded the file has said, and S3 clients upload with aws-chunked.
+ * Returns true for an acceptable Content-Encoding. Servers label stored compressed files with
+ * their compression (Apache: AddEncoding x-gzip .gz). Even if a server compressed on the fly,
+ * our decoders recover the image, but only for the formats listed. The other values do not
+ * alter the data: object stores echo whatever the uploader set, and S3 clients upload with
+ * aws-chunked.
  */
 static bool is_taken_here(const char *encoding, size_t len)
 {
@@ -192,7 +198,7 @@ static bool is_taken_here(const char *encoding, size_t len)
     return false;
 }
 
-/* A list, in the order in which they were applied. */
+/* Returns true if every entry in a Content-Encoding list is acceptable. */
 static bool are_taken_here(const char *encodings)
 {
     static const char between[] = ", \t";
@@ -236,7 +242,7 @@ void http_response_learn(const struct dc_http_head *head, const char *expected,
     bool dated = head->last_modified && head->settled && expected[0] != '"';
     const char *validator = has_strong_tag(head) && !dated ? head->etag : head->last_modified;
 
-    /* Parts of what may be several versions are worth nothing. */
+    /* Without a strong validator, ranges could come from different versions of the file. */
     *ret =
         (struct dc_source_info){.seekable = head->accept_ranges && http_response_joins(head)};
     ret->served_bytes = http_response_get_version(head).bytes;
@@ -249,7 +255,10 @@ bool http_response_joins(const struct dc_http_head *head)
     return has_strong_tag(head) || (head->last_modified && head->settled);
 }
 
-/* The host may be any mirror, and the query a signature that is new each time. */
+/*
+ * Hashes the ETag and the redirect path. Ignores the host, which varies by mirror, and the
+ * query, which may be a fresh signature.
+ */
 static uint64_t hash_variant(const struct dc_http_head *head)
 {
     const char *host = head->redirected ? strstr(head->url, "//") : NULL;
@@ -261,7 +270,10 @@ static uint64_t hash_variant(const struct dc_http_head *head)
     return hash;
 }
 
-/* Files may have one date, so the ETag comes first; but behind a redirect each file has its own series of them. */
+/*
+ * Prefers the ETag, since different files can share a date. After a redirect the ETag alone is
+ * not enough, because it is unique only for one target URL.
+ */
 void http_response_version(const struct dc_http_head *head, bool object, char ret[256])
 {
     if (has_strong_tag(head) && (object || !head->redirected))

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/http_response.h - what the head of an answer means for a download. Pure. */
+/*
+ * source/http_response.h - validates and interprets the response headers of a download. No I/O.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -9,24 +11,26 @@
 #include "net/http.h"
 #include "source/version.h"
 
-/* What was asked for, and what is known already. Offsets are bytes of the whole file. */
+/* The request that a response is checked against. Offsets are relative to the whole file. */
 struct http_wish {
-    const char *name;      /* "host/path" for texts                                        */
-    uint64_t from, to;     /* the window that is wanted; to UINT64_MAX: to the end         */
-    uint64_t got;          /* we have the window up to here: the answer should go on there */
-    bool ranged;           /* a Range was sent                                             */
-    bool vouched;          /* with If-Range                                                */
-    bool skips;            /* the whole will do where a part was asked for                 */
-    bool only_head;        /* no body is wanted, so its place and size do not matter */
-    bool any_encoding;     /* as in struct dc_source_options */
-    uint64_t total;        /* of the earlier answer; 0: not told                           */
-    const char *validator; /* known or expected, as in dc_version_print(); "": any */
+    const char *name;      /* "host/path", for error messages. */
+    uint64_t from, to;     /* The range to read. `to` is UINT64_MAX for the end of the file. */
+    uint64_t got;          /* First missing byte, where the response should start. */
+    bool ranged;           /* A Range header was sent. */
+    bool vouched;          /* If-Range or If-Match was sent. */
+    bool skips;            /* Accept the whole file in response to a range request. */
+    bool only_head;        /* HEAD request: the body's range and size are not checked. */
+    bool any_encoding;     /* Accept any Content-Encoding. */
+    uint64_t total;        /* File size from an earlier response, or 0 if unknown. */
+    const char *validator; /* Required version in dc_version_print() format, or "" for any. */
 };
 
 /*
- * May the body be taken? 0: yes, after dropping its first *ret_skip bytes; with a status of 416:
- * there is nothing behind wish->got. Else NOT_FOUND, DENIED, BAD_INPUT (the url or the request
- * is wrong), REMOTE (again later), CHANGED, UNSUPPORTED (no ranges, and one is needed).
+ * Returns 0 if the body is usable after skipping `*ret_skip` bytes. For a 416, success means
+ * that the file ends at `wish->got`.
+ *
+ * Fails with DC_NOT_FOUND, DC_DENIED, DC_BAD_INPUT (bad URL or request), DC_REMOTE (retryable),
+ * DC_CHANGED or DC_UNSUPPORTED (a required range was not honoured).
  */
 int http_response_check(const struct dc_http_head *head, const struct http_wish *wish,
                         uint64_t *ret_skip, struct dc_err *err);
@@ -34,13 +38,15 @@ int http_response_check(const struct dc_http_head *head, const struct http_wish 
 struct dc_version http_response_get_version(const struct dc_http_head *head);
 
 /*
- * Sizes and validator from a first answer that has passed the check; expected: the wish's validator.
- * The validator is the date where that tells versions apart: mirrors of one file, and servers behind
- * one name, have it in common, and each may make an ETag of its own.
+ * Extracts the size and validator from the first valid response. `expected` is the validator
+ * that the request required. Unless that is an ETag, a strong Last-Modified date is preferred,
+ * because mirrors and load-balanced servers share the date but may generate different ETags.
  */
 void http_response_learn(const struct dc_http_head *head, const char *expected,
                          struct dc_source_info *ret);
-/* Does its validator stand for one version only, so that parts may be put together? */
+/*
+ * Returns true if the response has a strong validator, so that ranges can be combined safely.
+ */
 bool http_response_joins(const struct dc_http_head *head);
-/* See struct dc_source. object: it is in a store, and has no mirrors. */
+/* Computes `dc_source.version`. Set `object` for a bucket object, which has no mirrors. */
 void http_response_version(const struct dc_http_head *head, bool object, char ret[256]);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/http_source.h - an http source: shared by its stage (http.c), its stream
- * (http_fetch.c), its standby, its range test and its parts (ahead.c).
+ * source/http_source.h - internal state of an HTTP source, shared by the files that implement
+ * it.
  */
 #pragma once
 #include <stdbool.h>
@@ -23,8 +23,8 @@
 #include "source/source.h"
 
 enum http_state {
-    HTTP_REPLAYING, /* from the head cache */
-    HTTP_TESTING,   /* a seek waits for the range test */
+    HTTP_REPLAYING, /* Delivering data from the cached start of the file. */
+    HTTP_TESTING,   /* A seek is waiting for the range test. */
     HTTP_ASKING,
     HTTP_FLOWING,
     HTTP_IN_PARTS,
@@ -33,12 +33,13 @@ enum http_state {
     HTTP_FAILED
 };
 
-/* How fast a request brings bytes: looked at every two seconds. */
+/* State of the check for slow downloads, which runs every two seconds. */
 struct http_pace {
-    uint64_t taken, received; /* at the last look: by this source; by all on its connections */
-    bool was_full;            /* the receiver, since then */
-    unsigned slow_looks;      /* in a row, with too few bytes */
-    unsigned trickles;        /* of these, with some */
+    /* Bytes received by this source, and by the whole HTTP client, at the last check. */
+    uint64_t taken, received;
+    bool was_full;       /* The receive buffer has been full since the last check. */
+    unsigned slow_looks; /* Consecutive checks below the minimum rate. */
+    unsigned trickles;   /* Slow checks in which at least some data arrived. */
 };
 
 struct source_http {
@@ -47,74 +48,88 @@ struct source_http {
     struct dc_waker waker;
     struct dc_source_copy spec;
     struct dc_source_options options;
-    char expected[DC_VERSION_TEXT]; /* options.validator, copied; "": any */
+    char expected[DC_VERSION_TEXT]; /* Copy of `options.validator`, or "" for any version. */
     char name[DC_URL_NAME];
-    struct source_object *object;  /* NULL: a file of a web server */
-    struct dc_google_login *login; /* before the next request; NULL: none is needed */
-    struct dc_blob_auth auth;      /* with options.registry */
+    struct source_object *object;  /* NULL unless the source is a bucket object. */
+    struct dc_google_login *login; /* Token request in progress, or NULL. */
+    struct dc_blob_auth auth;      /* Used if `options.registry` is set. */
 
     struct dc_http *http;
     bool owns_http;
-    struct dc_http_req *req; /* while ASKING or FLOWING */
+    struct dc_http_req *req; /* The main request in flight, or NULL. */
     struct dc_loop_timer retry;
     enum http_state state;
-    struct dc_err err; /* FAILED: why; else what this connection must end with */
+    /*
+     * The error in HTTP_FAILED. In other states, the error to report when the current request
+     * ends.
+     */
+    struct dc_err err;
     uint32_t retry_after_s;
 
     struct receive_buffer buffer;
-    uint64_t from, to;            /* the window: bytes of the file; to UINT64_MAX: to its end */
-    uint64_t got;                 /* next byte to receive                             */
-    uint64_t out;                 /* next byte to hand out                            */
-    uint64_t total;               /* bytes of the file; 0: not told                   */
-    bool joins;                   /* the validator stands for one version: may go on  */
-    bool ranged;                  /* a Range was asked for                            */
-    bool redirected;              /* the answer comes from elsewhere than the url says */
-    bool link_is_stale;           /* a link from an earlier redirect is refused */
-    bool part;                    /* the answer is a 206                              */
-    uint64_t skip;                /* bytes of this body that we have already          */
-    uint64_t got_before;          /* when this connection began                       */
-    unsigned tries;               /* failures in a row                                */
-    struct source_prefix *prefix; /* of a window from 0 whose parts do not join    */
-    bool over;                    /* it was asked for from its start again          */
-    bool moves;                   /* to what has just answered under another ETag    */
-    bool comparing;               /* what is skipped is held against what had come  */
-    uint64_t taken;               /* bytes of bodies, also those that were skipped */
-    uint64_t others; /* what others on the same connections had taken at the last failure */
+    uint64_t from, to; /* The file range to read. `to` is UINT64_MAX for the end of the file. */
+    uint64_t got;      /* Offset of the next byte to receive. */
+    uint64_t out;      /* Offset of the next byte to deliver. */
+    uint64_t total;    /* File size, or 0 if unknown. */
+    /* The file's version can be verified, so the download may resume with a range request. */
+    bool joins;
+    bool ranged;         /* The request had a Range header. */
+    bool redirected;     /* The response came through a redirect. */
+    bool link_is_stale;  /* The server rejected a cached redirect target. */
+    bool part;           /* The response is a 206. */
+    uint64_t skip;       /* Body bytes to discard before offset `got` is reached. */
+    uint64_t got_before; /* Value of `got` when the current response began. */
+    unsigned tries;      /* Consecutive failures. */
+    /* Hash of the bytes received from offset 0, for comparison after a restart. */
+    struct source_prefix *prefix;
+    bool over;  /* The current request restarts the download at byte 0. */
+    bool moves; /* Switch to the mirror that has just responded with a different validator. */
+    bool comparing; /* Skipped bytes are being compared with those received earlier. */
+    uint64_t taken; /* Total body bytes consumed, including skipped ones. */
+    /* Bytes that other users of the HTTP client had received at the last failure. */
+    uint64_t others;
     struct dc_loop_timer quiet;
     struct http_pace pace;
-    struct source_parts *parts; /* of source/ahead.h; NULL: it has not looked for any */
+    /* Parallel download state (source/ahead.h), or NULL if not started. */
+    struct source_parts *parts;
     struct http_head_cache head_cache;
     struct http_standby standby;
     struct http_range_test range_test;
     bool has_sought;
-    bool is_on_standby;    /* the running response was the standby */
-    uint64_t response_end; /* where the running response ends; UINT64_MAX: with the file */
-    uint64_t asked_ms,
-        latency_ms;            /* when the last request began; the shortest wait for a head */
-    uint64_t refused_until_ms; /* a range was refused, so the standby is preferred */
-    unsigned slow_heads;       /* each doubles the time that the server may be silent */
-    size_t wanted;             /* wake the puller at so many bytes; 0: not asked   */
+    bool is_on_standby; /* The current response is a resumed standby response. */
+    /* End offset of the current response, or UINT64_MAX for the end of the file. */
+    uint64_t response_end;
+    /* Start time of the last request, and the shortest wait for response headers so far. */
+    uint64_t asked_ms, latency_ms;
+    /* After a rejected range request, prefer the standby response until this time. */
+    uint64_t refused_until_ms;
+    /* Timeouts while waiting for the first response. Each doubles the stall timeout. */
+    unsigned slow_heads;
+    /* Wake the consumer once this many bytes are buffered. 0 if it is not waiting. */
+    size_t wanted;
 };
 
-/* Ask for what is missing of the window. */
+/* Starts fetching the rest of the current range. */
 int source_http_ask(struct source_http *s, struct dc_err *err);
-/* No callback comes any more; what runs is cut off. */
+/*
+ * Cancels the main request, its timers and any authentication, without running their callbacks.
+ */
 void source_http_stop(struct source_http *s);
-/* Where the bytes of the window end; UINT64_MAX: not known. */
+/* Returns the end offset of the range being read, or UINT64_MAX if unknown. */
 uint64_t source_http_end(const struct source_http *s);
-/* Everything that will come has come. */
+/* Returns true if the whole range has been received. */
 bool source_http_all_in(const struct source_http *s);
-/* The time that is so far ahead, for people. */
+/* Formats the time `in_ms` from now as RFC 3339, and returns `ret`. */
 const char *source_http_time(uint64_t in_ms, char ret[DC_RFC3339_SIZE]);
-/* DC_TIMEOUT: the running request is too slow, and has to be ended. */
+/* Fails with DC_TIMEOUT if the request is too slow. The caller must then cancel it. */
 int source_http_check_pace(struct source_http *s, struct dc_err *err);
-/* How many seconds the server may be silent. */
+/* Returns how many seconds the server may send nothing before the request times out. */
 uint32_t source_http_get_stall_timeout(const struct source_http *s);
-/* Arm the timer that follows. */
+/* Schedules the next check of the download rate. */
 void source_http_watch_pace(struct source_http *s);
-/* The timer's: does enough come? */
+/* Timer callback that aborts a request that is too slow. */
 void source_http_quiet(struct dc_loop_timer *t);
-/* The timer's: ask again. */
+/* Timer callback that retries or continues the download. */
 void source_http_again(struct dc_loop_timer *t);
 
 /* Whether the bytes before the current position are unlikely to be needed again. */
@@ -122,41 +137,53 @@ bool source_http_reads_forward(const struct source_http *s);
 /* Whether the head cache and the standby together contain the whole file. */
 bool source_http_can_rewind(const struct source_http *s);
 /*
- * Ranges are refused: continue on the standby, or fail so that the owner can start over on it.
- * False: the standby is of no use, and nothing has changed.
+ * Recovers from rejected range requests by resuming the standby response, or by failing so that
+ * the caller can rewind to it. Returns false, without changing anything, if there is no usable
+ * standby.
  */
 bool source_http_fall_back(struct source_http *s);
 void source_http_note_ranges(struct source_http *s, enum dc_range_outcome outcome);
 
 /* --- Requests: http_request.c --- */
 
-/* The bytes from..to of the version that is known or expected, or the whole file. */
+/*
+ * Describes a request for the range [from, to), or for the whole file if `is_ranged` is false.
+ */
 struct http_wanted_range {
     bool is_ranged, is_vouched;
     uint64_t from, to;
     uint32_t stall_timeout_s;
 };
 
-/* Those that are known, or else those that are expected; "": any. */
+/*
+ * Returns the file's validators, or the expected ones before the first response. "" matches any
+ * version.
+ */
 const char *source_http_get_validators(const struct source_http *s);
 int source_http_start_request(struct source_http *s, const struct http_wanted_range *r,
                               const struct dc_http_events *events, struct dc_http_req **ret,
                               struct dc_err *err);
-/* A request like the stream's, for the bytes from..to of its version. DC_DENIED: it needs a login. */
+/*
+ * Requests [from, to) with the main stream's credentials and file version. Fails with DC_DENIED
+ * if the token must be renewed first.
+ */
 int source_http_ask_range(struct source_http *s, uint64_t from, uint64_t to,
                           const struct dc_http_events *events, struct dc_http_req **ret,
                           struct dc_err *err);
-/* Whether head is the right response to such a request. */
+/* Checks that `head` is a valid response to source_http_ask_range(). */
 int source_http_check_range(const struct source_http *s, const struct dc_http_head *head,
                             uint64_t from, uint64_t to, struct dc_err *err);
 
-/* --- For its parts --- */
+/* --- Used by parallel ranges --- */
 
-/* Parts take over from the stream. */
+/* Pauses or cancels the main stream when parallel ranges take over. */
 void source_http_pause_stream(struct source_http *s);
-/* The stream takes over again: at once if why is NULL, else as after such a failure of its own. */
+/*
+ * Returns from parallel ranges to the main stream. If `why` is not NULL, handles it as an error
+ * of the stream, with the usual retry delay.
+ */
 void source_http_go_on(struct source_http *s, struct dc_err *why, uint32_t retry_after_s);
-/* The next bytes of the window; answers how many there was room for. */
+/* Appends data to the receive buffer. Returns the number of bytes that fit. */
 size_t source_http_put(struct source_http *s, const char *data, size_t len);
-/* Wake the puller, if it has what it waits for. Never from inside a pull. */
+/* Wakes the consumer if its data is ready. Must not be called inside a pull. */
 void source_http_wake(struct source_http *s);

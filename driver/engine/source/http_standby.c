@@ -47,7 +47,7 @@ static void set_current(struct http_standby *standby, struct http_paused paused)
     dc_http_set_events(paused.req, &ev);
 }
 
-/* --- Its replacement --- */
+/* --- Replacing the standby --- */
 
 static bool on_replacement_head(void *arg, const struct dc_http_head *head)
 {
@@ -94,7 +94,10 @@ static void replace_standby(struct dc_loop_timer *t)
         http_standby_close(s);
         return;
     }
-    /* Before the range test has passed, a request may cost a cache the whole file. */
+    /*
+     * Until the range test has passed, each request may make a caching proxy fetch the whole
+     * file.
+     */
     if (s->options.ranges == DC_RANGES_TESTED && s->total > 0)
         http_range_test_start(s);
     standby->needs_connection = ahead && ahead->running > 0 && ahead->running + 2 > ahead->most;
@@ -110,7 +113,7 @@ static void replace_standby(struct dc_loop_timer *t)
                                     &(struct dc_err){0});
 }
 
-/* --- For the source --- */
+/* --- Called by the HTTP source --- */
 
 bool http_standby_keep(struct source_http *s)
 {

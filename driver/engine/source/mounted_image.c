@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/mounted_image.c - the disk in a container image that the container runtime has unpacked, for an image
- * volume or a container.
+ * source/mounted_image.c - the disk in a container image that the container runtime has
+ * unpacked, for an image volume or a container.
  *
  * The image is not trusted. Links in it are not followed, because they could lead out of it.
  */
@@ -35,7 +35,10 @@ static enum dc_tar_type type_of(const FTSENT *entry)
     }
 }
 
-/* root: length of the path of the image's root directory. *ret: path of the disk, once it is found. */
+/*
+ * Checks whether `entry` is the disk, and if so stores its allocated path in `*ret`. `root` is
+ * the length of the path of the image's root directory.
+ */
 static int look_at(struct dc_disk_search *search, const FTSENT *entry, size_t root, char **ret,
                    struct dc_err *err)
 {
@@ -99,7 +102,9 @@ int dc_source_mounted_image_find(const struct dc_source_spec *spec, char **ret,
     return 0;
 }
 
-/* Whether this process may read the disk, which belongs to QEMU's user. */
+/*
+ * Rewrites a permission error to explain that QEMU's user (107) must be able to read the disk.
+ */
 static int explain(const char *path, const struct dc_reference *image, struct dc_err *err)
 {
     char name[DC_REFERENCE_TEXT];

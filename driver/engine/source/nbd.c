@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/nbd.c - an export of an NBD server, by libnbd, with several requests in flight.
+ * source/nbd.c - reads an NBD export through libnbd, with several requests in flight.
  *
- *   connecting -> negotiating -> reading -> (broken: waiting -> connecting)
+ *   connecting -> negotiating -> reading -> (on error: waiting -> connecting)
  *
- * The server is asked for holes first, and these are not read. Data is read into buffers of this source, not of the
- * caller, because libnbd cannot cancel a request when the caller seeks. An export has no version: its owner has to
- * make sure that nobody writes to it. Only a change of its size is noticed.
+ * Holes are queried first and are not read. Data goes into the source's own buffers, because
+ * libnbd cannot cancel a request when the caller seeks. An export has no version, so the user
+ * must ensure that nothing writes to it. Only a change of size is detected.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -26,7 +26,7 @@ static void nbd_wake(struct source_nbd *s)
     s->waker.wake(s->waker.arg);
 }
 
-/* --- A connection, and its end --- */
+/* --- Disconnecting and retrying --- */
 
 static void drop_connection(struct source_nbd *s)
 {
@@ -34,10 +34,11 @@ static void drop_connection(struct source_nbd *s)
     dc_loop_timer_disarm(s->loop, &s->stall);
     nbd_socket_close(s->connect);
     s->connect = NULL;
+    /* Disconnect cleanly, so that the server logs no error. */
     if (s->nbd && nbd_aio_is_ready(s->nbd) == 1)
-        (void)nbd_aio_disconnect(s->nbd, 0); /* so that the server logs no error */
+        (void)nbd_aio_disconnect(s->nbd, 0);
     if (s->nbd)
-        nbd_close(s->nbd); /* drops all requests */
+        nbd_close(s->nbd); /* Discards all requests in flight. */
     s->nbd = NULL;
     for (unsigned i = 0; i < PIECES; i++)
         s->piece[i].state = PIECE_IDLE;
@@ -53,7 +54,10 @@ static void nbd_fail(struct source_nbd *s)
     nbd_wake(s);
 }
 
-/* What was there before and is missing comes back: a server that restarts makes its socket and exports anew. */
+/*
+ * Returns true if retrying cannot help. A socket or export that existed earlier may reappear
+ * when the server has restarted.
+ */
 static bool is_lasting(const struct source_nbd *s, enum dc_err_kind kind)
 {
     if (kind == DC_NOT_FOUND)
@@ -61,7 +65,7 @@ static bool is_lasting(const struct source_nbd *s, enum dc_err_kind kind)
     return kind != DC_REMOTE && kind != DC_TIMEOUT;
 }
 
-/* s->err says why. */
+/* Handles the error in `s->err` by scheduling a reconnect or failing the source. */
 static void nbd_broken(struct source_nbd *s)
 {
     if (is_lasting(s, s->err.kind) || s->tries >= s->options.max_tries ||
@@ -87,7 +91,7 @@ static void watch_again(struct source_nbd *s)
     uint32_t events = (direction & LIBNBD_AIO_DIRECTION_READ ? EPOLLIN : 0u) |
                       (direction & LIBNBD_AIO_DIRECTION_WRITE ? EPOLLOUT : 0u);
     int fd = nbd_aio_get_fd(s->nbd);
-    struct dc_err ignored = {0}; /* without events, the stall timer ends the connection */
+    struct dc_err ignored = {0}; /* If watching fails, the stall timer ends the connection. */
 
     if (fd < 0 || (s->watch.added && s->watch.events == events))
         return;
@@ -100,7 +104,7 @@ static void watch_again(struct source_nbd *s)
     }
 }
 
-/* No request is in flight. */
+/* Reallocates the read buffers. No request may be in flight. */
 static int make_buffers(struct source_nbd *s, size_t piece_bytes, struct dc_err *err)
 {
     free(s->buffers);
@@ -113,7 +117,10 @@ static int make_buffers(struct source_nbd *s, size_t piece_bytes, struct dc_err 
     return 0;
 }
 
-/* "Size constraints" in the protocol: the smallest request is a power of two up to 64 KiB, and no other one is smaller. */
+/*
+ * Adapts to the server's request size limits. The minimum must be a power of two, at most 64
+ * KiB and no larger than the maximum (NBD protocol, "Size constraints").
+ */
 static int heed_block_sizes(struct source_nbd *s)
 {
     const int64_t told_least = nbd_get_block_size(s->nbd, LIBNBD_SIZE_MINIMUM);
@@ -199,7 +206,10 @@ static void on_event(struct dc_loop_fd *w, uint32_t events)
     unsigned direction = nbd_aio_get_direction(s->nbd);
     int rc = 0;
 
-    /* After a reply it may have nothing to write any more: nbd_aio_get_direction(3). */
+    /*
+     * Notify only one direction, because a read can change whether libnbd wants to write. See
+     * nbd_aio_get_direction(3).
+     */
     if ((direction & LIBNBD_AIO_DIRECTION_READ) && (events & (EPOLLIN | EPOLLHUP | EPOLLERR)))
         rc = nbd_aio_notify_read(s->nbd);
     else if (direction & LIBNBD_AIO_DIRECTION_WRITE)
@@ -214,7 +224,7 @@ static void on_stall(struct dc_loop_timer *t)
     struct source_nbd *s = dc_container_of(t, struct source_nbd, stall);
 
     if (s->state == NBD_READING && nbd_aio_in_flight(s->nbd) == 0)
-        return; /* nothing is asked for */
+        return; /* Idle, not stalled. */
     dc_err_clear(&s->err);
     (void)dc_fail(&s->err, DC_TIMEOUT, 0, "%s has sent nothing for %u s", s->url.name,
                   s->options.stall_timeout_s);
@@ -241,10 +251,11 @@ static void on_connected(void *arg)
         return;
     }
     s->nbd = nbd_create();
+    /* libnbd takes ownership of `fd`, even if connecting fails. */
     if (!s->nbd || nbd_set_export_name(s->nbd, s->url.export) != 0 ||
         nbd_add_meta_context(s->nbd, "base:allocation") != 0 ||
         nbd_set_pread_initialize(s->nbd, false) != 0 ||
-        nbd_aio_connect_socket(s->nbd, fd) != 0) { /* closes fd in any case */
+        nbd_aio_connect_socket(s->nbd, fd) != 0) {
         source_nbd_says(s, "open");
         nbd_broken(s);
         return;

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * source/nbd_requests.c - the requests of an NBD source, the replies that have arrived, and the holes that they report.
- * see nbd_requests.h: requests for holes, and for data.
- */
+/* source/nbd_requests.c - sends NBD read and block status requests, and tracks holes. */
 #include "source/nbd_requests.h"
 
 #include <errno.h>
@@ -12,7 +9,7 @@
 #include "base/num.h"
 #include "net/http.h"
 
-/* --- Large holes in whole blocks; small ones cost more requests than they save bytes --- */
+/* --- Holes. Only large, aligned ones are worth the extra requests. --- */
 
 uint64_t nbd_holes_grain(const struct nbd_holes *h)
 {
@@ -30,7 +27,8 @@ bool nbd_holes_add(struct nbd_holes *h, uint64_t len, bool zero, uint64_t size)
     if (!zero)
         return true;
     end = end == size ? end : dc_align_down(end, nbd_holes_grain(h));
-    if (last && last->end == off) { /* servers tell of some kinds of zeros */
+    /* Merge adjacent zero extents, which servers report separately if their flags differ. */
+    if (last && last->end == off) {
         last->end = end;
         return true;
     }
@@ -63,10 +61,10 @@ void nbd_holes_forget(struct nbd_holes *h, uint64_t pos)
 
 /* --- Requests --- */
 
-#define STATUS_BYTES (1 * DC_GIB) /* range of one request for holes */
-enum { LIMIT_LOOK_MS = 1000 }; /* check the bandwidth limit again, as it may have been raised */
+#define STATUS_BYTES (1 * DC_GIB) /* Bytes covered by one block status request. */
+/* How often to recheck the bandwidth limit, which may have been raised. */
+enum { LIMIT_LOOK_MS = 1000 };
 
-/* The last error of libnbd. Not our text: it begins with the name of a function. */
 void source_nbd_says(struct source_nbd *s, const char *what)
 {
     int sys = nbd_get_errno();
@@ -76,7 +74,7 @@ void source_nbd_says(struct source_nbd *s, const char *what)
                             : sys == EPERM || sys == EACCES || sys == ENOTSUP ? DC_DENIED
                                                                               : DC_REMOTE;
 
-    if (inner && strncmp(why, "nbd_", 4) == 0) /* the name of its function */
+    if (inner && strncmp(why, "nbd_", 4) == 0) /* Strip libnbd's function name prefix. */
         why = inner + strlen(": ");
     dc_err_clear(&s->err);
     (void)dc_fail(&s->err, kind, 0, "%s %s: %s%s", what, s->url.name,
@@ -98,7 +96,7 @@ static int on_extents(void *arg, const char *context, uint64_t off, uint32_t *en
     return 0;
 }
 
-/* A server that cannot tell has none. */
+/* If block status fails or makes no progress, treats the rest of the export as data. */
 static int on_extents_done(void *arg, int *error)
 {
     struct source_nbd *s = arg;
@@ -169,7 +167,7 @@ static int ask_piece(struct source_nbd *s, struct nbd_piece *p, uint64_t most)
     return 0;
 }
 
-/* Downloads may have a limit. It is asked about again when more may come. */
+/* Returns true if the bandwidth limit forbids another request, and schedules a recheck. */
 static bool is_held(struct source_nbd *s)
 {
     uint64_t wait_ms = s->options.http ? dc_http_wait_ms(s->options.http) : 0;

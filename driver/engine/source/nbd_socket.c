@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/nbd_socket.c - resolve, check, connect. With TLS, the thread then copies between the server and libnbd.
+ * source/nbd_socket.c - resolve, check, connect. With TLS, the thread then copies between the
+ * server and libnbd.
  *
- * An NBD connection begins without TLS and switches to it (the NBD project's doc/proto.md, "NBD_OPT_STARTTLS").
- * This is done here. libnbd then gets one end of a socket pair, with the server's greeting, and sees no TLS.
+ * An NBD connection begins without TLS and switches to it (the NBD project's doc/proto.md,
+ * "NBD_OPT_STARTTLS"). This is done here. libnbd then gets one end of a socket pair, with the
+ * server's greeting, and sees no TLS.
  */
 #include "source/nbd_requests.h"
 
@@ -25,22 +27,23 @@
 #include "net/service_name.h"
 #include "net/tls_pipe.h"
 
-/* Shared by the thread and the owner; the last one frees it. */
+/* Shared by the connecting thread and the caller. The last one to release it frees it. */
 struct nbd_socket {
     struct dc_nbd_url url;
     struct dc_addresses *policy;
-    char service[DC_SERVICE_NAME_SIZE]; /* tried before url.host; "": nothing is */
+    /* Kubernetes Service name to try before `url.host`, or "". */
+    char service[DC_SERVICE_NAME_SIZE];
     char *ca_pem;
     bool insecure;
     unsigned timeout_s;
-    int told; /* an eventfd, readable once there is a result */
+    int told; /* An eventfd that becomes readable when the result is ready. */
 
-    pthread_mutex_t lock; /* for the next three, until there is a result */
+    pthread_mutex_t lock; /* Protects `users`, `fd` and `err`. */
     unsigned users;
-    int fd; /* the result; -1: err, or taken */
+    int fd; /* The connected socket, or -1 after an error or nbd_socket_take(). */
     struct dc_err err;
 
-    /* For the owner alone. */
+    /* Used only by the caller's thread. */
     struct dc_loop *loop;
     struct dc_loop_fd watch;
     void (*ready)(void *arg);
@@ -65,7 +68,10 @@ static void connect_unref(struct nbd_socket *c)
 
 /* --- In the thread --- */
 
-/* The parent has begun to connect. As connect(2) on a socket that blocks, which it is from then on. */
+/*
+ * Waits for a connect() started by the sandbox's parent process, then makes the socket
+ * blocking. Returns 0, or -1 with errno set.
+ */
 static int await_connection(int fd, unsigned timeout_s)
 {
     struct pollfd p = {.fd = fd, .events = POLLOUT};
@@ -89,7 +95,7 @@ static int connect_to(const struct nbd_socket *c, const struct sockaddr *to, soc
 
     if (fd < 0 && !parent)
         return dc_fail(err, DC_INTERNAL, errno, "socket");
-    /* Of connect(2) as well: socket(7). */
+    /* SO_SNDTIMEO also limits connect(). See socket(7). */
     if (fd >= 0 && (setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience) != 0 ||
                     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience) != 0))
         return dc_fail(err, DC_INTERNAL, errno, "socket");
@@ -111,7 +117,7 @@ static int connect_socket(const struct nbd_socket *c, struct dc_err *err)
     return connect_to(c, (struct sockaddr *)&to, sizeof to, err);
 }
 
-/* The first address that is allowed and answers; what is denied is never tried. */
+/* Connects to the first allowed address that responds. Denied addresses are never contacted. */
 static int connect_host(const struct nbd_socket *c, struct dc_err *err)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_ADDRCONFIG};
@@ -152,7 +158,7 @@ static void give_result(struct nbd_socket *c, int fd, const struct dc_err *err)
 }
 
 #define GREETING 18 /* "NBDMAGIC" "IHAVEOPT", 16 bits of flags */
-#define FLAGS    3  /* NBD_FLAG_FIXED_NEWSTYLE, NBD_FLAG_NO_ZEROES: libnbd knows these */
+#define FLAGS    3  /* NBD_FLAG_FIXED_NEWSTYLE and NBD_FLAG_NO_ZEROES, which libnbd supports. */
 
 static bool read_all(int fd, void *to, size_t len)
 {
@@ -161,7 +167,8 @@ static bool read_all(int fd, void *to, size_t len)
 
 static bool write_all(int fd, const void *data, size_t len)
 {
-    return send(fd, data, len, MSG_NOSIGNAL) == (ssize_t)len; /* fits into the buffer */
+    /* These short messages always fit in the socket buffer. */
+    return send(fd, data, len, MSG_NOSIGNAL) == (ssize_t)len;
 }
 
 static int start_tls(int fd, char greeting[GREETING], struct dc_err *err)
@@ -182,10 +189,14 @@ static int start_tls(int fd, char greeting[GREETING], struct dc_err *err)
     return 0;
 }
 
-/* Serve libnbd at the other end of the socket pair, until it or the server closes the connection. */
+/*
+ * Serve libnbd at the other end of the socket pair, until it or the server closes the
+ * connection.
+ */
 static void carry(struct dc_tls_pipe *tls, int plain, const char greeting[GREETING])
 {
-    unsigned char flags[4]; /* start_tls() has sent them to the server */
+    /* Discarded, because start_tls() has already sent the client flags. */
+    unsigned char flags[4];
 
     if (write_all(plain, greeting, GREETING) && read_all(plain, flags, sizeof flags))
         dc_tls_pipe_run(tls, plain);
@@ -225,7 +236,7 @@ static void *connect_run(void *arg)
     return NULL;
 }
 
-/* --- For the owner --- */
+/* --- In the caller's thread --- */
 
 static void on_told(struct dc_loop_fd *w, uint32_t events)
 {
@@ -236,7 +247,10 @@ static void on_told(struct dc_loop_fd *w, uint32_t events)
     c->ready(c->arg);
 }
 
-/* Block all signals: other threads handle them. SIGPIPE is not needed, as write(2) reports a closed connection. */
+/*
+ * Block all signals: other threads handle them. SIGPIPE is not needed, as write(2) reports a
+ * closed connection.
+ */
 static int start_thread(struct nbd_socket *c, struct dc_err *err)
 {
     sigset_t all, before;
@@ -248,7 +262,8 @@ static int start_thread(struct nbd_socket *c, struct dc_err *err)
     int rc = pthread_create(&thread, NULL, connect_run, c);
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (rc == 0) {
-        (void)pthread_detach(thread); /* resolving a name may take a minute */
+        /* Never joined, because a DNS lookup may block for a minute. */
+        (void)pthread_detach(thread);
         return 0;
     }
     c->users--;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/oci_archive.c - where the blobs of an image stand in a tar file. */
+/* source/oci_archive.c - locates and reads an image's blobs in a tar file. */
 #include "source/oci_archive.h"
 
 #include <errno.h>
@@ -17,23 +17,25 @@
 #include "decode/tar_reader.h"
 #include "format/format.h"
 
-#define DOCUMENT_MAX DC_MIB /* as from a registry */
-enum {
-    BLOBS_MAX = 4096
-}; /* an image has as many layers as 512, and a file may have some images */
+#define DOCUMENT_MAX DC_MIB /* The same limit as for JSON from a registry. */
+/* An image can have 512 layers, and an archive can hold several images. */
+enum { BLOBS_MAX = 4096 };
 
 struct oci_archive {
     int fd;
     size_t n;
     struct archive_blob {
-        char digest[DC_OCI_DIGEST]; /* "": index.json */
+        char digest[DC_OCI_DIGEST]; /* "" for index.json. */
         uint64_t off, len;
     } blob[BLOBS_MAX];
 };
 
-/* --- What is in the file --- */
+/* --- Indexing the archive --- */
 
-/* "./blobs/sha256/HEX" is sha256:HEX; false: something else. */
+/*
+ * Converts "./blobs/sha256/HEX" to "sha256:HEX", and "index.json" to "". Returns false for
+ * other paths.
+ */
 static bool take_name(const char *path, char ret[DC_OCI_DIGEST])
 {
     static const char blobs[] = "blobs/";
@@ -74,7 +76,7 @@ static int add_blob(struct oci_archive *a, const struct dc_tar *t, uint64_t off,
     return 0;
 }
 
-/* From header to header: no content is read. */
+/* Indexes the blobs by reading only the tar headers. */
 static int list_blobs(struct oci_archive *a, struct dc_err *err)
 {
     struct dc_tar t = {0};
@@ -84,7 +86,8 @@ static int list_blobs(struct oci_archive *a, struct dc_err *err)
     int rc = 0;
 
     for (bool entry = false; rc == 0; off += used) {
-        if (entry) { /* a header's own content is the reader's */
+        /* Skip file content only. The tar reader needs the content of extended headers. */
+        if (entry) {
             off += t.left;
             t.left = 0;
             entry = false;
@@ -101,7 +104,7 @@ static int list_blobs(struct oci_archive *a, struct dc_err *err)
     return rc;
 }
 
-/* Its parts are read where they stand. */
+/* Rejects a compressed archive, because blobs are read by offset. */
 static int check_packed(const struct oci_archive *a, struct dc_err *err)
 {
     struct dc_source_info is = {0};
@@ -199,7 +202,7 @@ int oci_archive_get(const struct oci_archive *a, const char *digest, json_t **re
 struct source_blob {
     struct dc_source src;
     const struct oci_archive *archive;
-    uint64_t off; /* of the blob, in the file */
+    uint64_t off; /* Offset of the blob in the archive. */
 };
 
 static enum dc_pull blob_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/push_source.c - bytes and zeros from other threads, as a source.
+ * source/push_source.c - a source whose data and zeros come from other threads.
  *
- * Offsets: `base` is that of the oldest byte in the ring; what is wanted next follows the newest. A
- * fill that seeks drops what the ring holds, and wants the byte that it seeks.
+ * `base` is the offset of the oldest byte in the ring. A seek outside the buffered range
+ * discards the ring's contents, and the sender must continue at the new offset.
  *
- * ready: from the moment that a pull found nothing behind the head. Before, the fill may yet seek.
+ * The source becomes ready when a pull first finds the ring empty. Until then, the fill may
+ * still seek.
  */
 #include "source/push_source.h"
 
@@ -27,19 +28,22 @@
 #include "source/source.h"
 
 struct dc_push_source {
-    struct dc_monitor
-        monitor; /* of all below; the wakeup is signalled under it, nothing else is taken */
+    /*
+     * Protects all fields. The wakeup is signalled with this lock held, but no other lock is
+     * taken.
+     */
+    struct dc_monitor monitor;
     struct source_ring ring;
-    uint64_t zeros;     /* that follow what is in the ring                              */
-    uint64_t base, end; /* end: where the window of a seek ends                         */
+    uint64_t zeros;     /* Number of zeros that follow the ring's data. */
+    uint64_t base, end; /* Next offset to deliver, and end of the range to read. */
     uint64_t total;
-    bool ready, ended, closed, begun; /* begun: total is not asked any more             */
-    bool asleep;                      /* the fill waits for the wakeup          */
+    bool ready, ended, closed, begun; /* Once `begun` is set, `total` cannot change. */
+    bool asleep;                      /* The fill is waiting for the wakeup. */
     struct dc_err failed;
     char validator[128];
     char head[DC_PUSH_SOURCE_HEAD_BYTES];
     size_t head_len;
-    struct source_push *stage; /* NULL: none is open */
+    struct source_push *stage; /* The open pipeline stage, or NULL. */
 };
 
 struct source_push {
@@ -113,7 +117,7 @@ static void head_take(struct dc_push_source *in, uint64_t off, const char *data,
     in->head_len += n;
 }
 
-/* As much as there is room for; how many. */
+/* Buffers as much data as fits, and returns the byte count. */
 static size_t put_some(struct dc_push_source *in, const char *data, size_t len)
 {
     size_t n = DC_MIN(len, in->ring.cap - in->ring.len);
@@ -146,7 +150,7 @@ static int check_put(const struct dc_push_source *in, uint64_t off, uint64_t len
     return 0;
 }
 
-/* --- For those who put --- */
+/* --- Called by senders --- */
 
 void dc_push_source_get_state(struct dc_push_source *in, struct dc_push_source_state *ret)
 {
@@ -192,7 +196,7 @@ int dc_push_source_total(struct dc_push_source *in, uint64_t total, struct dc_er
     return rc;
 }
 
-/* Under the lock: all of one piece, or false when there was no room in time, or a seek. */
+/* Writes one whole buffer. Returns false on a timeout, seek or close. The lock must be held. */
 static bool put_piece(struct dc_push_source *in, const struct iovec *piece, uint64_t until)
 {
     size_t done = 0;
@@ -224,7 +228,7 @@ int dc_push_source_put_pieces(struct dc_push_source *in, uint64_t off,
         i++;
     if (rc == 0)
         state_take(in, ret);
-    dc_monitor_wake_all(&in->monitor); /* others may wait to go on from here */
+    dc_monitor_wake_all(&in->monitor); /* Other senders may be waiting for this offset. */
     dc_monitor_unlock(&in->monitor);
     return rc;
 }
@@ -287,7 +291,7 @@ size_t dc_push_source_head(struct dc_push_source *in, void *to, size_t cap)
     return n;
 }
 
-/* --- For the fill, on its loop --- */
+/* --- Called on the fill's event loop --- */
 
 static void set_source_info(struct source_push *s)
 {
@@ -352,7 +356,7 @@ static enum dc_pull push_pull(struct dc_stage *st, struct dc_span *span, struct 
     return got;
 }
 
-/* Nobody keeps what has passed: the sender is asked for it again. */
+/* Consumed data is not kept, so after a backward seek the sender must send it again. */
 static int push_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err *err)
 {
     struct source_push *s = (struct source_push *)st;
@@ -406,7 +410,7 @@ int dc_source_push_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     const struct dc_stage_ops *ops =
         dc_source_has(spec, DC_TRAIT_VOLUME) ? &remote_ops : &upload_ops;
 
-    (void)options; /* its buffer is the push source's own, and it never tries again */
+    (void)options; /* This source has its own buffer and never retries. */
     if (dc_broker())
         return dc_broker()->open_inlet(ops->name, &waker, ret, err);
     if (!spec->inlet)

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/push_source.h - where other threads put the bytes of a source: the way into a fill of an upload,
- * and of a volume on another node.
+ * source/push_source.h - a source fed by other threads, for uploads and for copies from another
+ * node.
  *
- * One fill pulls from it on its loop; one sender at a time puts. What is put waits in a small
- * buffer, and a put waits for room there, so the sender is no faster than the fill.
+ * One fill pulls from the source on its event loop, while one sender at a time writes to it.
+ * The buffer is small and writes block when it is full, which provides backpressure.
  *
- * The push source says which byte it wants next. That is the one behind the last one put, until the fill
- * seeks: one that goes on with an earlier try wants only what that has not left durable. For this
- * the first bytes, by which a fill tells what the image is, may be given when the push source is made.
+ * The source reports the offset that it expects next. That normally follows the last byte
+ * written, but a resumed fill seeks past the data that is already durable. Such a fill still
+ * needs the start of the image to detect its format, so those bytes can be supplied at
+ * creation.
  */
 #pragma once
 #include <stdbool.h>
@@ -20,57 +21,65 @@
 
 struct dc_push_source;
 
-/* As many bytes as a fill looks at before it knows what it reads. */
+/* Number of bytes that a fill needs to detect the image format. */
 #define DC_PUSH_SOURCE_HEAD_BYTES 4096u
 
 struct dc_push_source_start {
-    size_t buffer_bytes; /* more than the head has                                         */
-    uint64_t total;      /* of the whole source; 0: the first put says it, or nobody        */
-    const void *head;    /* the first bytes, which need not be put; NULL, 0: none          */
+    size_t buffer_bytes; /* Must be larger than `head_len`. */
+    /* Total size, or 0 if it is unknown or will be set by dc_push_source_total(). */
+    uint64_t total;
+    const void *head; /* Optional copy of the first bytes, which then need not be sent. */
     size_t head_len;
-    const char *validator; /* "": what was sent once cannot be gone on with                 */
+    const char *validator; /* Identifies the content. If "", the transfer cannot be resumed. */
 };
 
 int dc_push_source_new(const struct dc_push_source_start *start, struct dc_push_source **ret,
                        struct dc_err *err);
-/* The fill has ended, and nobody puts any more. NULL is allowed. */
+/* Call only after the fill and all senders have finished. Accepts NULL. */
 void dc_push_source_free(struct dc_push_source *in);
 
 struct dc_push_source_state {
-    uint64_t wanted; /* the byte to put next                                          */
-    uint64_t total;  /* 0: not known                                                  */
-    bool ready;      /* the fill knows which byte it wants                            */
-    bool ended;      /* all has been put                                              */
-    bool closed;     /* the fill takes no more                                        */
+    uint64_t wanted; /* Offset of the next byte to send. */
+    uint64_t total;  /* Total size, or 0 if unknown. */
+    bool ready;      /* The fill has chosen its start offset. */
+    bool ended;      /* All data has been sent. */
+    bool closed;     /* The fill accepts no more data. */
 };
 
-/* All of these: any thread. */
+/* This function and all those below are thread-safe. */
 void dc_push_source_get_state(struct dc_push_source *in, struct dc_push_source_state *ret);
-/* Wait for a change of ready or closed, ms at most. */
+/* Waits up to `ms` for the source to become ready or closed. */
 void dc_push_source_wait_ready(struct dc_push_source *in, uint32_t ms);
-/* Wait until the bytes before off have been put, by others; ms at most. */
+/* Waits up to `ms` for other senders to supply all bytes before `off`. */
 void dc_push_source_wait_wanted(struct dc_push_source *in, uint64_t off, uint32_t ms);
 /*
- * How many bytes the whole source has; before the first byte that the fill gets. DC_PRECONDITION
- * when something else was said before.
+ * Sets the total size. Call before sending any data. Fails with DC_PRECONDITION if the transfer
+ * began with a different size.
  */
 int dc_push_source_total(struct dc_push_source *in, uint64_t total, struct dc_err *err);
 /*
- * Put len bytes that begin at off. Waits for room, ms at most, so fewer may be taken: *ret says how
- * it stands then. DC_PRECONDITION when off is not the byte wanted; DC_BAD_INPUT beyond total.
+ * Writes `len` bytes at `off`, waiting up to `ms` for buffer space. The write may be partial,
+ * so check `ret->wanted`. Fails with DC_PRECONDITION if `off` is not the expected offset, and
+ * with DC_BAD_INPUT beyond the total size.
  */
 int dc_push_source_put(struct dc_push_source *in, uint64_t off, const void *data, size_t len,
                        uint32_t ms, struct dc_push_source_state *ret, struct dc_err *err);
-/* The same with bytes that lie in n pieces. */
+/* Like dc_push_source_put(), for an array of `n` buffers. */
 int dc_push_source_put_pieces(struct dc_push_source *in, uint64_t off,
                               const struct iovec *pieces, size_t n, uint32_t ms,
                               struct dc_push_source_state *ret, struct dc_err *err);
-/* The same of so many zeros, which take no room. What is put behind them waits for them. */
+/*
+ * Appends `len` zeros without using buffer space. Later data blocks until the zeros are
+ * consumed.
+ */
 int dc_push_source_zeros(struct dc_push_source *in, uint64_t off, uint64_t len,
                          struct dc_err *err);
-/* Nothing comes any more. DC_BAD_INPUT when that is less than total. */
+/* Signals the end of the data. Fails with DC_BAD_INPUT if less than the total size was sent. */
 int dc_push_source_end(struct dc_push_source *in, struct dc_err *err);
-/* Let the fill fail with this. */
+/* Makes the fill fail with the error `why`. */
 void dc_push_source_fail(struct dc_push_source *in, const struct dc_err *why);
-/* The first bytes, at most `cap`, once there are so many or all; 0: not yet. */
+/*
+ * Copies up to `cap` bytes from the start of the data and returns the count. Returns 0 until
+ * DC_PUSH_SOURCE_HEAD_BYTES have arrived.
+ */
 size_t dc_push_source_head(struct dc_push_source *in, void *to, size_t cap);

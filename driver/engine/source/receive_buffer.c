@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/receive_buffer.c - where received bytes wait for the pulls. */
+/* source/receive_buffer.c - buffers received data until it is pulled. */
 #include "source/receive_buffer.h"
 
 #include <assert.h>
@@ -9,7 +9,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 
-/* --- A fixed buffer of bytes --- */
+/* --- Ring buffer --- */
 
 int source_ring_init(struct source_ring *r, size_t cap)
 {
@@ -56,7 +56,8 @@ size_t source_ring_take(struct source_ring *r, void *to, size_t cap)
     memcpy(to, r->data + r->at, first);
     memcpy((char *)to + first, r->data, n - first);
     r->len -= n;
-    r->at = r->len > 0 ? (r->at + n) % r->cap : 0; /* an empty one starts over: cache-warm */
+    /* Rewind an empty ring, to reuse memory that is in the CPU cache. */
+    r->at = r->len > 0 ? (r->at + n) % r->cap : 0;
     return n;
 }
 
@@ -86,7 +87,7 @@ void receive_buffer_reset(struct receive_buffer *in)
     in->full_since_ns = 0;
 }
 
-/* The i-th oldest. */
+/* Returns the i-th oldest borrowed buffer. */
 static struct dc_span *kept_at(const struct receive_buffer *in, unsigned i)
 {
     return &in->kept[(in->at + i) % (in->keeps + 1)];
@@ -173,7 +174,7 @@ size_t receive_buffer_enough(const struct receive_buffer *in, const struct dc_sp
     return DC_MIN(span->cap, in->ring.cap / 2);
 }
 
-/* What was received before the first buffer was kept. */
+/* Moves data from the ring into the borrowed buffers. */
 static void ring_drain(struct receive_buffer *in)
 {
     while (in->ring.len > 0 && in->full < in->n) {
@@ -200,7 +201,7 @@ static bool kept_pull(struct receive_buffer *in, struct dc_span *span, bool last
         span->buf = NULL;
         return false;
     }
-    *span = *oldest; /* of kind DATA */
+    *span = *oldest; /* Its kind is already DC_SPAN_DATA. */
     in->full -= in->full > 0;
     in->at = (in->at + 1) % (in->keeps + 1);
     in->n--;

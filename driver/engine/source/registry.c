@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/registry.c - the disk in a container image, as a stream.
+ * source/registry.c - streams the disk from a container image.
  *
- *   resolving -> reading -> ended
+ * The source first resolves the tag to a digest, selects the platform's manifest and fetches
+ * the config. It then streams each layer's tar archive once, from the top down, and delivers
+ * the disk as it arrives. The rest of that layer and the lower layers are read before
+ * DC_PULL_END, so the fill succeeds only if all digests match and there is no second disk.
  *
- * resolving: tag -> digest, index -> manifest of one platform, config. reading: the layers from the top
- * down, each as a tar that passes by once. The disk is handed out as it comes; the rest of its layer
- * and the layers below are still read, for only then is it known that every digest is right and that there
- * is no other disk. END comes after that, so what is filled counts only when all of it holds.
+ * In an OCI artifact, the selected layer is the disk itself.
  *
- * An artifact has no files: the layer that is chosen is the disk.
- *
- * The validator is the digest that the tag stood for: who has looked at an image before gets that image, also
- * when the tag has moved since.
+ * The validator is the digest that the tag resolved to. A caller that passes it later gets the
+ * same image, even if the tag has moved.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -31,8 +29,8 @@
 
 /* --- The image --- */
 
-#define PIECE_BYTES (64 * DC_KIB) /* read of a layer beside the disk */
-/* So much is unpacked in one go beside the disk, before others on the loop have their turn. */
+#define PIECE_BYTES (64 * DC_KIB) /* Read size for layer data other than the disk. */
+/* Yield to the event loop after this many steps without disk data. */
 #define TURN_PIECES 32
 
 enum registry_state { REGISTRY_RESOLVING, REGISTRY_READING, REGISTRY_ENDED, REGISTRY_FAILED };
@@ -45,29 +43,32 @@ struct source_registry {
     struct dc_source_copy spec;
     struct dc_source_options options;
     struct dc_reference image;
-    char expected[DC_OCI_DIGEST]; /* options.validator, copied; "": any */
+    char expected[DC_OCI_DIGEST]; /* Copy of `options.validator`, or "" for any version. */
     struct dc_http *http;
     bool owns_http;
-    struct dc_registry_client *client; /* NULL: the image is in a file */
-    struct oci_archive *archive;       /* NULL: it is in a registry   */
-    bool listed;                       /* the file's index has been read */
-    struct dc_loop_timer later;        /* goes on with the layers */
+    struct dc_registry_client *client; /* NULL if the image is in a local archive. */
+    struct oci_archive *archive;       /* NULL if the image is in a registry. */
+    bool listed;                       /* The archive's index.json has been read. */
+    struct dc_loop_timer later;        /* Resumes reading after yielding to the event loop. */
 
     enum registry_state state;
     enum registry_step step;
-    struct dc_err err; /* FAILED: why */
-    struct dc_oci_choices
-        choices; /* CHOICES: the manifests for the platform, each read for its disk's name */
+    struct dc_err err; /* Valid in REGISTRY_FAILED. */
+    /*
+     * The manifests that match the platform. STEP_CHOICES fetches each to learn its disk's
+     * name.
+     */
+    struct dc_oci_choices choices;
     size_t described;
     struct dc_oci_manifest manifest;
 
-    size_t below; /* layers under the one that is open */
+    size_t below; /* Number of layers below the open one. */
     struct registry_layer layer;
     struct dc_tar tar;
     struct dc_disk_search search;
-    bool in_disk;       /* the content that tar.left counts is the disk's */
-    uint64_t head_left; /* bytes to hand out, when only the head is wanted */
-    char *piece;        /* of the layer: len bytes, used up to at           */
+    bool in_disk;       /* The current tar entry is the disk. */
+    uint64_t head_left; /* Bytes left to deliver in a probe. */
+    char *piece;        /* Holds `len` bytes of the layer, of which `at` are consumed. */
     size_t at, len;
 };
 
@@ -102,7 +103,7 @@ static int open_download(struct source_registry *s, const char *digest, struct d
     return dc_source_http_open(s->loop, &spec, &options, s->waker, ret, err);
 }
 
-/* The one on top of those that are below. */
+/* Opens the next lower layer. */
 static int open_layer(struct source_registry *s, bool as_it_is, struct dc_err *err)
 {
     const struct dc_oci_blob *blob = &s->manifest.layers[--s->below];
@@ -115,7 +116,7 @@ static int open_layer(struct source_registry *s, bool as_it_is, struct dc_err *e
                    : -1;
 }
 
-/* The layer has come to its end. */
+/* Closes the finished layer, then opens the next one or ends the search. */
 static int next_layer(struct source_registry *s, struct dc_err *err)
 {
     char image[DC_REFERENCE_TEXT];
@@ -146,7 +147,7 @@ static int begin_disk(struct source_registry *s, struct dc_err *err)
     return 0;
 }
 
-/* Of the layer, beside the disk: more than none, or why not. */
+/* Refills `s->piece` from the layer. */
 static enum dc_pull read_piece(struct source_registry *s, struct dc_err *err)
 {
     struct dc_span piece = {.buf = s->piece, .cap = PIECE_BYTES};
@@ -157,7 +158,9 @@ static enum dc_pull read_piece(struct source_registry *s, struct dc_err *err)
     return got;
 }
 
-/* What stands in the piece, up to the next entry. */
+/*
+ * Parses the buffered tar data up to the next entry, and checks whether that entry is the disk.
+ */
 static int read_entries(struct source_registry *s, struct dc_err *err)
 {
     size_t used = 0;
@@ -173,7 +176,7 @@ static int read_entries(struct source_registry *s, struct dc_err *err)
     return disk ? begin_disk(s, err) : 0;
 }
 
-/* The disk, from the piece or straight into the borrowed buffer. */
+/* Delivers disk data, first from `s->piece` and then directly into the caller's buffer. */
 static enum dc_pull hand_out(struct source_registry *s, struct dc_span *span,
                              struct dc_err *err)
 {
@@ -202,7 +205,9 @@ static enum dc_pull hand_out(struct source_registry *s, struct dc_span *span,
     return DC_PULL_SPAN;
 }
 
-/* SPAN without a length: there is more to do before there is something to hand out. */
+/*
+ * Advances through the layer. DC_PULL_SPAN with length 0 means progress without any disk data.
+ */
 static enum dc_pull read_layer(struct source_registry *s, struct dc_span *span,
                                struct dc_err *err)
 {
@@ -243,7 +248,10 @@ static enum dc_pull registry_pull(struct dc_stage *st, struct dc_span *span, str
     while (s->state == REGISTRY_READING) {
         enum dc_pull got = read_layer(s, span, err);
 
-        /* What has come of the layer was allowed: the login has run out, and another try gets a new one. */
+        /*
+         * Access worked earlier in this layer, so the token has expired. Make the error
+         * retryable, since a retry gets a new token.
+         */
         if (got == DC_PULL_FAIL && err->kind == DC_DENIED && s->layer.source->pulled > 0)
             err->kind = DC_REMOTE;
         if (got == DC_PULL_FAIL)
@@ -264,7 +272,7 @@ static enum dc_pull registry_pull(struct dc_stage *st, struct dc_span *span, str
     return s->state == REGISTRY_ENDED ? DC_PULL_END : DC_PULL_WAIT;
 }
 
-/* --- From the name to the layers --- */
+/* --- Resolving the image reference --- */
 
 static int take_document(struct source_registry *s, const json_t *document, const char *digest,
                          struct dc_err *err);
@@ -295,7 +303,7 @@ static int check_version(struct source_registry *s, const char *digest, struct d
     return 0;
 }
 
-/* Of the images in a file. */
+/* Selects the tagged image from an archive's index.json. */
 static int take_list(struct source_registry *s, const json_t *index, struct dc_err *err)
 {
     struct dc_oci_blob image;
@@ -390,8 +398,9 @@ static void on_document(void *arg, const json_t *document, const char *digest,
     struct source_registry *s = arg;
     struct dc_err why = *err;
 
+    /* The expected digest is gone, but the tag may point to a newer image. */
     if (why.kind == DC_NOT_FOUND && s->step == STEP_VERSION && s->expected[0])
-        why.kind = DC_CHANGED; /* what the tag stood for is gone, and it may stand for more */
+        why.kind = DC_CHANGED;
     if (why.kind != DC_OK || take_document(s, document, digest, &why) != 0)
         registry_fail(s, &why);
     if (s->state != REGISTRY_RESOLVING)
@@ -489,7 +498,7 @@ int dc_source_registry_open(struct dc_loop *loop, const struct dc_source_spec *s
     if (options->validator && dc_oci_digest_valid(options->validator))
         (void)snprintf(s->expected, sizeof s->expected, "%s", options->validator);
     s->options.validator = NULL;
-    if (options->head_bytes > 0) /* who looks asks again by himself */
+    if (options->head_bytes > 0) /* The caller of a probe does its own retries. */
         s->options.max_tries = 0;
     s->search.wanted = s->image.disk;
     if (dc_source_copy_make(spec, &s->spec, err) != 0 ||

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/registry_layer.c - download -> digest -> peek -> decode */
+/* source/registry_layer.c - a layer's pipeline: download -> digest -> peek -> decode. */
 #include "source/registry_layer.h"
 
 #include <stdio.h>
@@ -25,7 +25,8 @@ int registry_layer_open(struct registry_layer *l, struct dc_loop *loop,
                                  .unpack_bytes = options->unpack_bytes,
                                  .history_bytes = options->history_bytes,
                                  .memory = options->memory};
-    (void)snprintf(algorithm, sizeof algorithm, "%.6s", blob->digest); /* sha256, sha512 */
+    /* "sha256" or "sha512". */
+    (void)snprintf(algorithm, sizeof algorithm, "%.6s", blob->digest);
     if (dc_filter_digest_open(l->top, algorithm, loop, waker, &l->digest, err) != 0)
         return -1;
     l->top = l->digest;
@@ -36,8 +37,8 @@ int registry_layer_open(struct registry_layer *l, struct dc_loop *loop,
 }
 
 /*
- * What the bytes say decides, not the media type: some tools name it wrong, and all that run images look at
- * the bytes.
+ * Detects compression from the content, as container runtimes do, because some tools set the
+ * wrong media type.
  */
 static enum dc_pull choose_decoder(struct registry_layer *l, struct dc_err *err)
 {

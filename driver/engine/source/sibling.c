@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/sibling.c - where a file is that stands beside a source, and nowhere else. */
+/* source/sibling.c - safely locates a file in the same directory as a source. */
 #include "source/sibling.h"
 
 #include <assert.h>
@@ -16,7 +16,10 @@
 
 #define URL_MOST (64 * 1024u)
 
-/* Bytes of the path before the name of its file, which ends at `end`. */
+/*
+ * Returns the length of the directory part, with its slash, within the first `end` bytes of
+ * `path`.
+ */
 static size_t folder_length(const char *path, size_t end)
 {
     const char *slash = memrchr(path, '/', end);
@@ -29,7 +32,8 @@ static char *replace_name(const char *url, const char *name, struct dc_err *err)
     dc_autobuf struct dc_buf made = DC_BUF(URL_MOST);
     const size_t end = strcspn(url, "?#"), folder = folder_length(url, end);
 
-    if (folder <= strcspn(url, "/") + strlen("//")) { /* the name would become the host */
+    /* Without a path, `name` would replace the host. */
+    if (folder <= strcspn(url, "/") + strlen("//")) {
         (void)dc_fail(err, DC_BAD_INPUT, 0, "the url has no path; expected that of a file");
         return NULL;
     }
@@ -56,7 +60,7 @@ static char *locate_object(const char *url, const char *name, struct dc_err *err
     return NULL;
 }
 
-/* A login in the url goes along, as the host stays the same. */
+/* Credentials in the URL are kept, since the host stays the same. */
 static char *locate_url(const char *text, const char *name, struct dc_err *err)
 {
     DC_AUTO(dc_url_done) struct dc_url url = {0};
@@ -78,7 +82,10 @@ static char *locate_url(const char *text, const char *name, struct dc_err *err)
     return NULL;
 }
 
-/* Whether the real path `file` is in the folder of what `path` leads to. */
+/*
+ * Returns true if the canonical path `file` is directly in the directory `path` or, if `path`
+ * is a file, in the same directory. Symlinks in `path` are resolved.
+ */
 static bool is_beside(const char *file, const char *path, bool is_folder)
 {
     dc_autofree char *real = realpath(path, NULL);
@@ -90,7 +97,11 @@ static bool is_beside(const char *file, const char *path, bool is_folder)
     return real && folder_length(real, strlen(real)) == len && strncmp(file, real, len) == 0;
 }
 
-/* An archive that was unpacked may have brought a link with it. Caches link all files into one other folder. */
+/*
+ * Rejects symlinks that leave the directory, since they may come from an untrusted archive.
+ * Links into the directory of the source's own link target are allowed, because caches store
+ * files that way.
+ */
 static char *locate_file(const char *path, const char *name, struct dc_err *err)
 {
     const int len = (int)folder_length(path, strlen(path));
@@ -115,7 +126,9 @@ static char *locate_file(const char *path, const char *name, struct dc_err *err)
     return NULL;
 }
 
-/* The parent follows the links, here and when the file is opened. */
+/*
+ * In the sandbox, the parent process resolves symlinks, both here and when the file is opened.
+ */
 static char *locate_confined(const char *path, const char *name, struct dc_err *err)
 {
     if (dc_broker()->check_sibling(name, err) != 0)

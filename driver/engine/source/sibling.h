@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/sibling.h - where a file is that stands beside a source, and nowhere else. */
+/* source/sibling.h - safely locates a file in the same directory as a source. */
 #pragma once
 #include "decant/err.h"
 #include "decant/source.h"
 
 /*
- * The url or path of the file `name` in the folder of spec's, which is HTTP or FILE; from malloc. name has no '/', and
- * does not begin with '.'.
+ * Returns the URL or path of the file `name` in the directory of `spec`, an HTTP or file
+ * source. The caller frees the result. `name` must not contain '/' or start with '.'.
  *
- * A url keeps its host, login and query: datastores of ESXi name their folder there. It is the one that was given,
- * wherever that redirects. DC_UNSUPPORTED: it names a version of an object, which says nothing of others; or the file
- * is no regular one, or a link out of the folder. DC_NOT_FOUND, DC_DENIED: of a local file.
+ * The result is based on the original URL, ignoring redirects. It keeps the host, credentials
+ * and query, because ESXi puts the datastore in the query.
+ *
+ * Fails with DC_UNSUPPORTED if the URL selects an object version, which cannot apply to other
+ * objects, or if a local file is not regular or links out of the directory. Local files can
+ * also give DC_NOT_FOUND or DC_DENIED.
  */
 char *source_sibling_locate(const struct dc_source_spec *spec, const char *name,
                             struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/source.c - which source reads which kind. */
+/* source/source.c - selects the implementation for each kind of source. */
 #include "source/source.h"
 
 #include "base/num.h"
@@ -29,7 +29,7 @@ static const struct {
 void dc_source_options_default(struct dc_source_options *ret)
 {
     *ret = (struct dc_source_options){
-        .buffer_bytes = 2 * DC_MIB, /* one block to pull while the next comes in */
+        .buffer_bytes = 2 * DC_MIB, /* One block can be pulled while the next arrives. */
         .max_tries = 6,
         .backoff = {.base_ms = 200, .cap_ms = 10000},
         .stall_timeout_s = 30,

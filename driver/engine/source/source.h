@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* source/source.h - the first stage of a pipeline, and what it has learnt about its bytes. */
+/*
+ * source/source.h - the first stage of a pipeline, which reads the data and reports its
+ * metadata.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -11,7 +14,7 @@
 #include "decant/stage.h"
 #include "source/version.h"
 
-/* Holes below this cost more requests than they save bytes: they are read as data. */
+/* Smaller holes are read as data, because skipping them is not worth an extra request. */
 #define SOURCE_HOLE_MIN (64 * 1024ull)
 
 struct dc_http;
@@ -23,127 +26,168 @@ struct dc_source_ahead;
 #define DC_SOURCE_WAITS 256
 
 /*
- * HTTP: what to do if a response that continues the file has its size, but another ETag or date.
- * Mirrors have validators of their own, and so do new versions of a file.
+ * HTTP: what to do if a response that continues the file has its size, but another ETag or
+ * date. Mirrors have validators of their own, and so do new versions of a file.
  */
 enum dc_other_tag {
-    DC_OTHER_TAG_UNDECIDED, /* as refused, until the owner says which */
-    DC_OTHER_TAG_REFUSED,   /* CHANGED */
-    /* All of the file that anybody uses comes from this source, from its start to its end ... */
-    DC_OTHER_TAG_COMPARED, /* start over: the bytes that had come have to come again */
-    DC_OTHER_TAG_CHECKED,  /* go on: a checksum of all is compared at the end */
+    DC_OTHER_TAG_UNDECIDED, /* Treated as DC_OTHER_TAG_REFUSED until the caller decides. */
+    DC_OTHER_TAG_REFUSED,   /* Fail with DC_CHANGED. */
+    /* The next two values require that this source alone reads the whole file, in order. */
+    DC_OTHER_TAG_COMPARED, /* Restart, and check that the bytes received so far are the same. */
+    /* Continue, because the whole file's checksum is verified at the end. */
+    DC_OTHER_TAG_CHECKED,
 };
 
 /* HTTP: how a source may use range requests. */
 enum dc_range_policy {
-    DC_RANGES_TRUSTED,   /* every seek is a request */
-    DC_RANGES_TESTED,    /* after a test, and with a standby: source/http_standby.h */
-    DC_RANGES_TO_RESUME, /* only after a broken connection; the source cannot seek */
-    DC_RANGES_NEVER,     /* a broken download starts over */
+    DC_RANGES_TRUSTED, /* Every seek sends a range request. */
+    /* Test ranges first, and keep a paused response as a fallback (source/http_standby.h). */
+    DC_RANGES_TESTED,
+    DC_RANGES_TO_RESUME, /* Only to resume a broken download. Seeking is disabled. */
+    DC_RANGES_NEVER,     /* A broken download restarts at byte 0. */
 };
 
-/* What ranges have done to a download. A later value replaces an earlier one. */
+/* How range requests have affected a download. Higher values override lower ones. */
 enum dc_range_outcome {
     DC_RANGES_UNUSED,
-    DC_RANGES_JOINED, /* its bytes come from several responses */
-    DC_RANGES_FAILED, /* it has failed at a range, so a plain GET may succeed */
+    DC_RANGES_JOINED, /* The data was combined from several responses. */
+    DC_RANGES_FAILED, /* A range request failed, so a plain GET may succeed. */
 };
 
-/* First member of every source's own struct. Closed through its stage. */
+/* The first member of every source's struct. Close a source with dc_stage_close(). */
 struct dc_source {
     struct dc_stage st;
-    bool known; /* info is set: from the first SPAN or END on; format is not */
+    /*
+     * `info` is valid, except for its format. Set by the first DC_PULL_SPAN or DC_PULL_END at
+     * the latest.
+     */
+    bool known;
     struct dc_source_info info;
-    uint64_t pulled;             /* bytes handed out                                          */
-    uint64_t held;               /* received after these, and not handed out yet              */
-    uint32_t retries;            /* connections after the first                               */
-    char waits[DC_SOURCE_WAITS]; /* for what, and until when, once it takes seconds; "": no */
-    bool whole_only;      /* it failed as ranges are not served, whatever the server had said */
-    bool failed_at_range; /* so a plain GET may succeed */
-    enum dc_other_tag other_tag; /* the owner's */
-    size_t head_cache_bytes;     /* the owner's: the limit of source/http_head_cache.h */
-    bool reads_forward; /* the owner's: it has read all tables, and rarely seeks back */
-    bool mirror;  /* info.validator is the ETag of one mirror, and others may have others */
-    bool renamed; /* an answer was refused for its ETag alone */
-    bool moved; /* it has gone on under another ETag: info.validator is not of all its bytes */
-    /* HTTP: all its validators, as in dc_version_print(). "": info.validator is all there is. */
+    uint64_t pulled;             /* Bytes delivered. */
+    uint64_t held;               /* Bytes received but not yet delivered. */
+    uint32_t retries;            /* Number of reconnections. */
+    char waits[DC_SOURCE_WAITS]; /* Message that explains a wait of several seconds, or "". */
+    /*
+     * The source failed because the server does not honour ranges, even if it advertised them.
+     */
+    bool whole_only;
+    bool failed_at_range;        /* A range request failed, so a plain GET may succeed. */
+    enum dc_other_tag other_tag; /* Set by the caller. */
+    size_t head_cache_bytes; /* Set by the caller: size limit for source/http_head_cache.h. */
+    /* Set by the caller once it has read the image's tables and will rarely seek back. */
+    bool reads_forward;
+    bool mirror; /* `info.validator` is one mirror's ETag, which other mirrors may not share. */
+    bool renamed; /* A response was rejected only because its ETag or date differed. */
+    /*
+     * The download continued under another validator, so `info.validator` does not cover all
+     * the data.
+     */
+    bool moved;
+    /* All HTTP validators, in dc_version_print() format. If "", use `info.validator`. */
     char validators[DC_VERSION_TEXT];
     /* Another version may have the same validators, such as a date in 1970. */
     bool has_weak_version;
-    char digest[DC_DIGEST_TEXT]; /* of options.checksum, once that is compared; else "" */
-    char version[256]; /* the same at a later time only if the bytes are; "": nothing is */
+    /* The checksum requested by `options.checksum`, or "" until it has been computed. */
+    char digest[DC_DIGEST_TEXT];
+    /* An identifier that changes whenever the content does, or "" if none is available. */
+    char version[256];
 };
 
-/* For options.validator of a source that has to be of the same version. */
+/* Returns the value to pass as `options.validator` to open the same version again. */
 const char *dc_source_get_validators(const struct dc_source *src);
-/* For a source whose bytes come from `inner`. */
+/* Copies the validators of `inner` to a source that wraps it. */
 void dc_source_copy_version(struct dc_source *src, const struct dc_source *inner);
 
-/* Bytes of zeros to answer with, of `left` that come: all where span wants holes as a whole. */
+/*
+ * Returns the length of the zero span to deliver from a hole with `left` bytes remaining. It
+ * exceeds the span's capacity only if `span->whole_holes` is set.
+ */
 uint64_t dc_source_hole(const struct dc_span *span, uint64_t left);
 
-/* How a source reads; dc_source_options_default() and then change what should differ. */
+/* Options for reading a source. Initialize with dc_source_options_default(). */
 struct dc_source_options {
-    const char *validator; /* the source must still be this one; NULL: any. Copied     */
-    uint64_t total_bytes;  /* and have so many bytes; 0: any                             */
-    uint64_t head_bytes;   /* only the first bytes, and no retry; 0: all               */
-    bool skips;           /* a window that is answered with the whole file is cut out of that */
-    size_t buffer_bytes;  /* received and not yet pulled, at most                     */
-    unsigned keeps;       /* borrowed buffers that it may keep; 0: it copies from its own */
-    struct dc_http *http; /* connections to share, outlives it; NULL: its own         */
-    struct dc_source_ahead *ahead; /* with that: see source/ahead.h; NULL: one stream */
-    unsigned max_tries;        /* failures in a row without progress before it gives up    */
-    struct dc_backoff backoff; /* between them                                             */
-    uint32_t stall_timeout_s;  /* unless the spec has one */
+    const char *validator; /* Required version (copied), or NULL for any. */
+    uint64_t total_bytes;  /* Required size, or 0 for any. */
+    uint64_t head_bytes;   /* If nonzero, probe only this many bytes, without retries. */
+    bool skips; /* If the server ignores a range, extract the range from the full response. */
+    size_t buffer_bytes; /* Maximum bytes received but not yet pulled. */
+    /*
+     * How many of the caller's buffers the source may keep to receive into. If 0, it copies
+     * from its own buffer.
+     */
+    unsigned keeps;
+    /* Shared HTTP client that outlives the source, or NULL for a private one. */
+    struct dc_http *http;
+    /* Enables parallel range requests (source/ahead.h). Requires `http`. May be NULL. */
+    struct dc_source_ahead *ahead;
+    unsigned max_tries;        /* Maximum consecutive retries without progress. */
+    struct dc_backoff backoff; /* Delay between retries. */
+    uint32_t stall_timeout_s;  /* Used unless the source spec sets a timeout. */
     enum dc_range_policy ranges;
-    enum dc_range_outcome *outcome; /* outlives the source; NULL: nobody asks */
-    uint32_t standby_ms;            /* after which a standby is replaced */
-    /* With a key: "ALG" or "ALG:HEX" of the encrypted file, or index, which only the source sees; NULL: none. Copied. */
+    enum dc_range_outcome *outcome; /* Optional output. Must outlive the source. */
+    uint32_t standby_ms;            /* How often the paused standby response is replaced. */
+    /*
+     * For encrypted sources: "ALG" or "ALG:HEX" checksum of the encrypted file or index, which
+     * later stages never see. Copied. May be NULL.
+     */
     const char *checksum;
-    /* REGISTRY: for unpacking layers, and history_bytes as in dc_decode_options. */
+    /* Memory limits for decompressing image layers. See `dc_decode_options`. */
     uint64_t unpack_bytes, history_bytes;
-    struct dc_memory_account *memory; /* of its decoders */
-    /* HTTP, for a blob: supplies the credentials, renews them after a 401, and outlives the source. */
+    struct dc_memory_account *memory; /* Account charged for the source's decoders. */
+    /*
+     * For registry blobs: supplies credentials and renews them after a 401. Must outlive the
+     * source.
+     */
     struct dc_registry_client *registry;
 
-    /* HTTP, for one of many files. */
-    uint64_t window_at, window_bytes; /* as after a seek; 0 bytes: the whole file */
-    bool plain_get;                   /* with skips: never send a Range header */
-    bool denial_is_final;             /* 401 and 403 do not mean "too many connections" */
-    bool only_head; /* S3: it has no bytes, and on_head() gets the head with the checksum */
-    unsigned part_number; /* with that: of this part of a multipart upload, from 1; 0: of all */
-    bool any_encoding;    /* Content-Encoding is only what the uploader has labelled it with */
-    void (*on_head)(
-        void *arg,
-        const struct dc_http_head *head); /* of each answer that is taken; NULL: none */
+    /* The remaining options are for HTTP downloads of files in a directory tree. */
+    /* Initial range to read. A length of 0 means the whole file. */
+    uint64_t window_at, window_bytes;
+    bool plain_get; /* Never send a Range header. Requires `skips`. */
+    /* Do not retry 401 and 403 as if they meant "too many connections". */
+    bool denial_is_final;
+    /* For S3: send a HEAD request, so that `on_head` receives the object's checksum. */
+    bool only_head;
+    /*
+     * With `only_head`: the multipart upload part to query (from 1), or 0 for the whole object.
+     */
+    unsigned part_number;
+    bool any_encoding; /* Ignore Content-Encoding, which is just a label set by the uploader. */
+    /* Optional callback for the headers of each accepted response. */
+    void (*on_head)(void *arg, const struct dc_http_head *head);
     void *arg;
 };
 void dc_source_options_default(struct dc_source_options *ret);
 
 /*
- * Open the source that spec names; spec is copied. Wrong specs fail at once, what the world
- * answers comes from the pulls. waker runs on loop, never inside a pull, after a pull has
- * answered WAIT.
+ * Opens the source described by `spec`, which is copied. An invalid spec fails immediately,
+ * while remote errors are reported by pulls. After DC_PULL_WAIT, `waker` runs on `loop`, never
+ * inside a pull.
  *
- * A source whose info says seekable takes any offset up to served_bytes. HTTP also before the
- * first answer, which then is that of the window; it is seekable when the server offers ranges
- * and has a validator that holds its parts together (see source/http.c), and may always be read
- * from 0 again. All sources on options->http bring the same allow, deny and bytes_per_s.
+ * A seekable source accepts any offset up to `served_bytes`. An HTTP source is seekable if the
+ * server supports ranges and sends a strong validator (see source/http.c). It can also seek
+ * before its first response, and can always seek to 0. Sources that share `options->http` must
+ * have the same `allow`, `deny` and `bytes_per_s`.
  *
- * Failures of pulls: NOT_FOUND, DENIED, BAD_INPUT; REMOTE, TIMEOUT once the retries are used up;
- * CHANGED when it is not what it was at the start, or not options->validator; UNSUPPORTED when a
- * window is answered with the whole file, unless options->skips. While others on options->http bring bytes,
- * a source does not give up: the server may only want fewer connections. Of seeks: UNSUPPORTED, BAD_INPUT, NO_MEMORY.
+ * Pulls fail with:
+ *   DC_NOT_FOUND, DC_DENIED, DC_BAD_INPUT
+ *   DC_REMOTE, DC_TIMEOUT  once the retries are exhausted
+ *   DC_CHANGED             if the file changes or does not match `options->validator`
+ *   DC_UNSUPPORTED         if the server ignores a range and `options->skips` is not set
+ *
+ * A source keeps retrying while others on the same HTTP client make progress, since the server
+ * may just be limiting connections. Seeks fail with DC_UNSUPPORTED, DC_BAD_INPUT or
+ * DC_NO_MEMORY.
  */
 int dc_source_open(struct dc_loop *loop, const struct dc_source_spec *spec,
                    const struct dc_source_options *options, struct dc_waker waker,
                    struct dc_source **ret, struct dc_err *err);
 
 /*
- * What dc_source_open() chooses from, by kind. FILE and VOLUME are one: of a volume its owner promises
- * that nobody writes it, so a device, which has no version of its own, is the same one as long as it
- * has its size, and a file wherever it is mounted. MOUNTED_IMAGE: the container runtime promises that the
- * files are those of the image, so they are of the version that is asked for.
+ * The implementations behind dc_source_open(). Files and volumes share one. The caller
+ * guarantees that nothing writes to a volume, so a device counts as unchanged if its size is,
+ * and a file wherever it is mounted. For a mounted image, the container runtime guarantees that
+ * the files have the requested version.
  */
 int dc_source_http_open(struct dc_loop *loop, const struct dc_source_spec *spec,
                         const struct dc_source_options *options, struct dc_waker waker,
@@ -168,16 +212,20 @@ int dc_source_mounted_image_open(struct dc_loop *loop, const struct dc_source_sp
                                  struct dc_source **ret, struct dc_err *err);
 
 /*
- * After a failure: restart the source at byte 0 with DC_RANGES_TO_RESUME, on the response that it
- * still holds. False: it holds none, or is no HTTP source. Kept buffers are the caller's again.
+ * Restarts a failed HTTP source at byte 0 with DC_RANGES_TO_RESUME, using its paused response.
+ * Borrowed buffers revert to the caller. Returns false if there is no such response, or if
+ * `src` is not an HTTP source.
  */
 bool dc_source_http_rewind(struct dc_source *src);
 
-/* MOUNTED_IMAGE: the path of its disk, from malloc. Only names are read. */
+/*
+ * Finds the disk in a mounted image without reading file contents. The caller frees the path in
+ * `*ret`.
+ */
 int dc_source_mounted_image_find(const struct dc_source_spec *spec, char **ret,
                                  struct dc_err *err);
 
-/* Of HTTP and FILE, where the url is that of an index: chain/names.h. */
+/* Opens an incremental backup, given the URL or path of its index (see chain/names.h). */
 int dc_source_chain_open(struct dc_loop *loop, const struct dc_source_spec *spec,
                          const struct dc_source_options *options, struct dc_waker waker,
                          struct dc_source **ret, struct dc_err *err);

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/stream.c - what an open file descriptor brings: a pipe, a socket, standard input.
+ * source/stream.c - reads from an open file descriptor, such as a pipe, socket or standard
+ * input.
  *
- * Pipes and sockets are read without blocking, on the loop; their flags are put back at the end,
- * for others may share them. What epoll does not take (regular files, some devices) is read as
- * it is, and blocks for as long as it blocks. Nothing is read twice, and there is no seek.
+ * Pipes and sockets are read without blocking. Their flags are restored on close, because other
+ * processes may share them. Descriptors that epoll does not support (regular files, some
+ * devices) use blocking reads. Seeking is not supported.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -22,23 +23,27 @@ struct source_stream {
     struct dc_source src;
     struct dc_loop *loop;
     struct dc_waker waker;
-    struct dc_loop_fd w; /* added only while a pull waits: a closed pipe is always ready */
-    int fd, flags;       /* the caller's, and as they were                          */
-    uint64_t left;       /* bytes to hand out, when only the head is wanted */
+    /* Registered only while a pull is waiting, because a closed pipe is always readable. */
+    struct dc_loop_fd w;
+    int fd, flags; /* The caller's descriptor and its original flags. */
+    uint64_t left; /* Bytes left to deliver in a probe. */
     bool ended;
-    struct dc_span kept; /* buf NULL: none; len: bytes that it holds */
+    struct dc_span kept; /* The borrowed buffer being filled, if `buf` is not NULL. */
 };
 
 static void stream_ready(struct dc_loop_fd *w, uint32_t events)
 {
     struct source_stream *s = dc_container_of(w, struct source_stream, w);
 
-    (void)events; /* read() tells */
+    (void)events; /* read() reports any error or EOF. */
     dc_loop_fd_remove(s->loop, w);
     s->waker.wake(s->waker.arg);
 }
 
-/* Ask the loop for a wake. Where it cannot watch this, reads block from now on. */
+/*
+ * Waits for the descriptor on the event loop. If epoll does not support it, switches to
+ * blocking reads and returns DC_PULL_SPAN.
+ */
 static enum dc_pull stream_wait(struct source_stream *s, struct dc_err *err)
 {
     struct dc_err why = {0};
@@ -65,7 +70,7 @@ static ssize_t read_some(int fd, void *to, size_t cap)
     return n;
 }
 
-/* SPAN: *ret bytes were read, more than none. */
+/* Reads up to `cap` bytes. On DC_PULL_SPAN, `*ret` is the nonzero count. */
 static enum dc_pull stream_read(struct source_stream *s, void *to, size_t cap, size_t *ret,
                                 struct dc_err *err)
 {
@@ -101,7 +106,10 @@ static enum dc_pull stream_hand_out(struct source_stream *s, struct dc_span *spa
     return DC_PULL_SPAN;
 }
 
-/* Fill the kept buffer; once it is full, or nothing more comes, the borrowed one takes its place. */
+/*
+ * Fills the buffer kept from an earlier pull. When it is full or the input ends, returns it and
+ * keeps the caller's new buffer instead.
+ */
 static enum dc_pull stream_pull_kept(struct source_stream *s, struct dc_span *span,
                                      struct dc_err *err)
 {
@@ -124,7 +132,7 @@ static enum dc_pull stream_pull_kept(struct source_stream *s, struct dc_span *sp
     if (got == DC_PULL_WAIT || got == DC_PULL_FAIL)
         return got;
     if (s->kept.len == 0) {
-        s->kept.buf = NULL; /* the caller's again */
+        s->kept.buf = NULL; /* The buffer reverts to the caller. */
         return DC_PULL_END;
     }
     span->buf = s->kept.buf;
@@ -151,7 +159,7 @@ static void stream_close(struct dc_stage *st)
 
     dc_loop_fd_remove(s->loop, &s->w);
     if (!(s->flags & O_NONBLOCK))
-        (void)fcntl(s->fd, F_SETFL, s->flags); /* whoever has it next will see */
+        (void)fcntl(s->fd, F_SETFL, s->flags); /* Restore blocking mode for other users. */
     free(s);
 }
 
@@ -161,7 +169,9 @@ static const struct dc_stage_ops stream_ops = {
     .close = stream_close,
 };
 
-/* Can it be read, and how many bytes does it have (0: not known)? */
+/*
+ * Checks that the descriptor is readable, and gets its flags and remaining size (0 if unknown).
+ */
 static int stream_inspect(const struct dc_source_spec *spec, int *ret_flags,
                           uint64_t *ret_bytes, struct dc_err *err)
 {

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/version.h - which version of a file an HTTP response belongs to. Pure.
+ * source/version.h - identifies the file version of an HTTP response. No I/O.
  *
- * Ranges, mirrors, journals and the version that a caller expects all use this one comparison.
+ * The same comparison is used for ranges, mirrors, journals and the version that a caller
+ * expects.
  */
 #pragma once
 #include <stdint.h>
 
 struct dc_version {
-    char etag[256]; /* with its quotes, and W/ if it is weak; "": none */
-    char date[64];  /* Last-Modified; "": none */
-    uint64_t bytes; /* 0: unknown */
+    char etag[256]; /* Includes the quotes and any W/ prefix. "" if absent. */
+    char date[64];  /* Last-Modified, or "" if absent. */
+    uint64_t bytes; /* File size, or 0 if unknown. */
 };
 
 enum dc_version_match {
@@ -20,7 +21,9 @@ enum dc_version_match {
     DC_VERSION_RESIZED,
 };
 
-/* A validator that `known` lacks is not compared. One that only `seen` lacks is a difference. */
+/*
+ * A validator that `known` lacks is not compared. One that only `seen` lacks is a difference.
+ */
 enum dc_version_match dc_version_compare(const struct dc_version *known,
                                          const struct dc_version *seen);
 
@@ -31,5 +34,5 @@ struct dc_version dc_version_parse(const char *text, uint64_t bytes);
 
 /* The value for If-Range or If-Match: a strong ETag, or else the date (RFC 9110, 13.1.5). */
 const char *dc_version_get_condition(const struct dc_version *v);
-/* The text of dc_version_print(), or the single validator of a source that has no such text. */
+/* Returns `all`, the output of dc_version_print(), or `single` if `all` is empty. */
 const char *dc_version_choose_validators(const char *all, const char *single);
