@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fill/archive_extents.c - a VMDK image whose descriptor and extents are files of one archive, in one pass.
+ * fill/archive_extents.c - reads a multi-file VMDK image from an archive in one pass.
  *
- *   next file -> head -> data -> next file      an extent
+ *   next file -> extent header -> extent data -> next file
  *   next file -> descriptor -> next file
- *   next file -> rest of the archive -> extents of zeros
+ *   next file -> rest of the archive -> zero extents
  */
 #include "fill/archive_extents.h"
 
@@ -27,29 +27,32 @@ enum extents_step { STEP_NEXT, STEP_HEAD, STEP_DATA, STEP_DESCRIPTOR, STEP_REST,
 
 struct archive_extents {
     struct dc_stage st;
-    struct dc_stage *wrapper; /* st.up, which is cleared when the wrapper is closed */
+    /* Copy of `st.up`, which is cleared when the wrapper is closed. */
+    struct dc_stage *wrapper;
     struct archive_extents_options options;
     struct dc_image_stream_options stream;
     size_t block_bytes;
     enum extents_step step;
 
-    struct dc_vmdk_layout *layout;  /* NULL: the descriptor is still to come */
-    struct dc_vmdk_layout *guessed; /* extents that came before it */
+    struct dc_vmdk_layout *layout; /* NULL until the descriptor has been read. */
+    /* Guessed layout of the extents that preceded the descriptor. */
+    struct dc_vmdk_layout *guessed;
     enum {
         ORDER_GOOD,
-        ORDER_UNKNOWN, /* an extent had no place: only the descriptor is looked for */
-        ORDER_LEARNT,  /* it has failed, and a second pass will do */
+        ORDER_UNKNOWN, /* An extent could not be placed, so only search for the descriptor. */
+        ORDER_LEARNT,  /* This pass failed, but the layout is known for a second one. */
     } order;
-    bool placed[DC_VMDK_EXTENTS_MOST]; /* of the layout's extents */
-    size_t zeros; /* extents that were looked at, after the archive's end */
-    char descriptor[DC_TAR_PATH + sizeof DC_VMDK_ENDING]; /* its path */
-    size_t folder;                                        /* bytes of that before its name */
+    bool placed[DC_VMDK_EXTENTS_MOST]; /* Which extents of `layout` have been seen. */
+    size_t zeros; /* Next extent to check when emitting the zero extents at the end. */
+    /* Path of the descriptor in the archive. */
+    char descriptor[DC_TAR_PATH + sizeof DC_VMDK_ENDING];
+    size_t folder; /* Length of the directory part of `descriptor`. */
 
     /* The file that is being read. */
     struct dc_wrapped *file;
-    struct dc_stage *top;         /* the last of its stages; NULL: it has none */
-    struct dc_vmdk_extent extent; /* bytes 0: as many as it has */
-    uint64_t given;               /* FLAT: bytes that have come */
+    struct dc_stage *top;         /* Last stage that reads the file, or NULL. */
+    struct dc_vmdk_extent extent; /* A size of 0 means the whole file. */
+    uint64_t given;               /* Bytes read so far, which matters for flat extents. */
     struct dc_buf text;
 };
 
@@ -58,7 +61,9 @@ static const char *path_of(const struct dc_wrapped *file)
     return choice_plain_path(file->name);
 }
 
-/* Some zips of Windows have backslashes. */
+/*
+ * Records the descriptor's path. Some zips from Windows separate directories with backslashes.
+ */
 static void set_descriptor(struct archive_extents *a, const char *path, size_t len,
                            const char *ending)
 {
@@ -106,7 +111,10 @@ static int open_content(struct archive_extents *a, struct dc_err *err)
 
 /* --- Where an extent belongs --- */
 
-/* Index of the first extent from `from` on with this name; layout->n: there is none. */
+/*
+ * Returns the index of the first extent called `name` at or after `from`, or `layout->n` if
+ * there is none.
+ */
 static size_t find_extent(const struct dc_vmdk_layout *layout, size_t from, const char *name)
 {
     while (from < layout->n &&
@@ -133,7 +141,10 @@ static int refuse_double(const struct archive_extents *a, struct dc_err *err)
                    path_of(a->file));
 }
 
-/* Blocks that are put together from two files would have to be kept for any time. */
+/*
+ * Rejects layouts that cannot be streamed. For example, a target block that spans two extent
+ * files would have to be buffered indefinitely.
+ */
 static int check_layout(const struct archive_extents *a, struct dc_err *err)
 {
     for (size_t i = 0; i < a->layout->n; i++) {
@@ -164,7 +175,9 @@ static int place_by_layout(struct archive_extents *a, struct dc_err *err)
     return 0;
 }
 
-/* Behind those that have come, if it is the next. */
+/*
+ * Places the extent after the previous ones, if the number in its name is the next in sequence.
+ */
 static int place_by_name(struct archive_extents *a, struct dc_err *err)
 {
     struct dc_extent_name name = {0};
@@ -211,7 +224,7 @@ static int confirm_guess(struct archive_extents *a, struct dc_err *err)
     return 0;
 }
 
-/* --- The steps: SPAN is one that is done --- */
+/* --- Steps. Each returns DC_PULL_SPAN when it has made progress. --- */
 
 static int begin_extent(struct archive_extents *a, struct dc_err *err)
 {
@@ -297,7 +310,10 @@ static int end_extent(struct archive_extents *a, struct dc_err *err)
     return 0;
 }
 
-/* A span of the disk, or len 0. What a file has behind its extent is read for the checksums. */
+/*
+ * Reads the next span of the current extent. Data beyond the extent's end is read only for
+ * checksums, and yields a span of length 0.
+ */
 static enum dc_pull read_data(struct archive_extents *a, struct dc_span *span,
                               struct dc_err *err)
 {
@@ -366,7 +382,10 @@ static enum dc_pull read_descriptor(struct archive_extents *a, struct dc_err *er
     return DC_PULL_SPAN;
 }
 
-/* One flat file is a raw image, unless it ends where VMware, VirtualBox and QEMU split a disk. */
+/*
+ * A single flat file needs no descriptor, since it is a raw image. The exception is a numbered
+ * file of about 2 GiB, the size at which VMware, VirtualBox and QEMU split disks.
+ */
 static bool needs_descriptor(const struct archive_extents *a)
 {
     const struct dc_vmdk_extent *first = a->guessed->extents;
@@ -388,7 +407,10 @@ static int check_complete(struct archive_extents *a, struct dc_err *err)
 
         if (!name || a->placed[i])
             continue;
-        /* With such a name it may have passed unnoticed. */
+        /*
+         * An extent with an unrelated name may have been skipped before the descriptor was
+         * read.
+         */
         if (!dc_extent_name_is_related(name, a->descriptor + a->folder))
             a->order = ORDER_LEARNT;
         return dc_fail(err, DC_NOT_FOUND, 0,

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fill/archive_extents.h - a VMDK image whose descriptor and extents are files of one archive, in one pass.
+ * fill/archive_extents.h - reads a multi-file VMDK image from an archive in one pass.
  *
- * Each extent goes to its place in the disk as it comes. Most archives have the descriptor last: until it comes, the
- * extents are placed by the numbers in their names, and the descriptor has to confirm that.
+ * Each extent is written to its disk offset as it arrives. Most archives store the descriptor
+ * last. Until then, extents are placed by the numbers in their names, and the descriptor must
+ * confirm that guess.
  */
 #pragma once
 #include "decode/decode.h"
@@ -11,33 +12,42 @@
 #include "wrapper/wrapper.h"
 
 struct archive_extents_options {
-    /* Of the descriptor, with its path; a reference is kept. NULL: not known yet. */
+    /* The parsed descriptor with its path, or NULL if not known yet. A reference is taken. */
     struct dc_vmdk_layout *layout;
-    bool described; /* the descriptor has passed, and does not come again */
-    /* Without a layout: the extent at which the archive stands, and the last of the stages that read it. */
+    bool described; /* The descriptor has already been read and will not appear again. */
+    /*
+     * If `layout` is NULL: the archive's current extent file, and the last stage that reads it.
+     */
     struct dc_wrapped *first;
     struct dc_stage *first_top;
-    bool named;        /* the descriptor was asked for, and has to come */
-    uint64_t promised; /* bytes that the disk was said to have; 0: nothing was said */
-    bool repeatable;   /* the archive can be read again, with the layout that is found */
-    struct dc_decode_options decode; /* for files of a zip */
+    bool named;        /* The user selected the descriptor by name, so it must be present. */
+    uint64_t promised; /* Disk size already reported to the fill, or 0. */
+    bool repeatable;   /* The archive can be read a second time once the layout is known. */
+    struct dc_decode_options decode; /* For decompressing zip members. */
 };
 
-/* Stands on the wrapper. On success the stages from there to options->first_top are its own. */
+/*
+ * Opens the stage on top of `wrapper`. On success, it owns the stages after `wrapper`, up to
+ * `options->first_top`.
+ */
 int archive_extents_open(struct dc_stage *wrapper,
                          const struct archive_extents_options *options, struct dc_stage **ret,
                          struct dc_err *err);
 /*
- * Before the first pull. Spans are scattered whole blocks of block_bytes at most, as from dc_image_format's `stream`.
- * Of options, the texts are not used.
+ * Call before the first pull. Spans are block-aligned, may come out of order and hold at most
+ * `block_bytes` of data, as with `dc_image_format.stream`. Only the block size and memory limit
+ * in `options` are used.
  */
 void archive_extents_begin(struct dc_stage *st, const struct dc_image_stream_options *options,
                            size_t block_bytes);
-/* After a failure: the layout with which a second pass succeeds; borrowed. NULL: that does not help. */
+/*
+ * After a failure, returns the layout (borrowed) to use for a second pass, or NULL if a second
+ * pass would not help.
+ */
 struct dc_vmdk_layout *archive_extents_learnt(const struct dc_stage *st);
 
-/* The layout of a descriptor with this text and this path in an archive. */
+/* Parses the VMDK descriptor `text`, found at `path` in an archive. */
 int archive_extents_parse(const struct dc_buf *text, const char *path,
                           struct dc_vmdk_layout **ret, struct dc_err *err);
-/* Close top and the stages above it, up to the wrapper, which stays. */
+/* Closes `top` and its upstream stages, stopping before `wrapper`. */
 void archive_extents_close_file(struct dc_stage *top, const struct dc_stage *wrapper);

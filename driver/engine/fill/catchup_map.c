@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * fill/catchup_map.c - what of an image a fill that joined another has not been given, and is to copy from the
- * other one's target.
- */
+/* fill/catchup_map.c - tracks the ranges that a follower of a shared download has missed. */
 #include "fill/catchup_map.h"
 
 #include <assert.h>
@@ -45,7 +42,8 @@ void catchup_add(struct catchup_map *m, uint64_t off, uint64_t len)
          i++) {
         if (m->state[i] == OWN)
             continue;
-        assert(m->state[i] == GIVEN || m->state[i] == MISSED); /* else it was final */
+        /* Granules in other states are complete and get no more writes. */
+        assert(m->state[i] == GIVEN || m->state[i] == MISSED);
         m->left += m->state[i] == GIVEN;
         m->state[i] = MISSED;
     }

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fill/checkpoint.c - what a fill tells its journal, and what it believes of it.
+ * fill/checkpoint.c - saves a fill's progress in its journal, and decides whether to resume.
  *
- * A journal of another source or target is refused: what it says would be wrong here. One of the
- * same source in an older version is of no use any more, and the fill starts over. Without a
- * strong validator nobody can say whether it is the same: that starts over as well.
+ * A journal for a different source or target is an error. If the source has a new version, or
+ * has no strong validator to show that it is unchanged, the fill starts over.
  *
- * A checksum has to cover what an earlier run wrote, whatever the validators claim. The digest of
- * a raw image continues from its saved state, and the download from the very same byte, even within
- * a granule. Other sources are read again for the digest, and the sum of what is then skipped must
- * equal the journal's sum of what was written.
+ * A checksum must also cover the data from an earlier run, whatever the validators say. For a
+ * raw image, the digest continues from its saved state and the download resumes at exactly that
+ * byte, even inside a granule. Other sources are read again for the digest, and the checksum of
+ * the skipped data must equal the one in the journal.
  *
- * The target is known by its content: fill/samples.h. With those samples it resumes under any
- * device number, and without them it starts over. Samples cannot tell a disk that was changed
- * in a few places, so a target that no agent holds for the fill is also read back at the end.
+ * The target is identified by sampled sectors (fill/samples.h). If they match, the fill resumes
+ * even under a new device number. Samples miss small modifications, so a target that no agent
+ * has reserved for the fill is also read back at the end.
  */
 
 #include <inttypes.h>
@@ -28,13 +27,14 @@
 #include "filter/filter.h"
 #include "sink/target.h"
 
-enum { RANGES_MOST = 4096 }; /* of a fill that is scattered wider, a bit for each granule */
+/* With more written ranges than this, the journal stores a bitmap instead. */
+enum { RANGES_MOST = 4096 };
 
 int checkpoint_load(struct dc_fill *f, struct journal *ret, bool *ret_found, struct dc_err *err)
 {
     if (journal_load(f->request.spec.journal_path, ret, ret_found, err) != 0) {
-        if (err->kind ==
-            DC_CORRUPT) /* is said of images: this is a file that is none of ours */
+        /* DC_CORRUPT is reserved for images. This file is just not a valid journal. */
+        if (err->kind == DC_CORRUPT)
             err->kind = DC_PRECONDITION;
         return -1;
     }
@@ -49,7 +49,10 @@ int checkpoint_load(struct dc_fill *f, struct journal *ret, bool *ret_found, str
     return 0;
 }
 
-/* "DATE-SIZE" in hexadecimal, which adds nothing to those two. */
+/*
+ * Returns true for an nginx ETag, "MTIME-SIZE" in hexadecimal, which says no more than the date
+ * and size do.
+ */
 static bool is_etag_of_nginx(const struct dc_version *v)
 {
     const size_t date_digits = 8;
@@ -140,13 +143,13 @@ static bool continues_digest(const struct dc_fill *f)
            reading->source.readers[0].pipe.digest;
 }
 
-/* Bytes from the start of the volume to the first gap in the text of written_text(). */
+/* Returns the length of the range that starts at offset 0 in written_text() output, or 0. */
 static uint64_t parse_prefix(const char *durable)
 {
     return strncmp(durable, "0+", 2) == 0 ? strtoull(durable + 2, NULL, 16) : 0;
 }
 
-/* Bytes at the end of that prefix that are only a part of a granule. */
+/* Returns how far the journal's durable prefix extends into an incomplete granule. */
 static uint64_t count_partial_bytes(const struct written_map *written, const struct journal *j)
 {
     const uint64_t prefix = parse_prefix(j->durable);
@@ -154,7 +157,11 @@ static uint64_t count_partial_bytes(const struct written_map *written, const str
     return prefix < written->size ? prefix % written->granule : 0;
 }
 
-/* Older versions saved digests that include a gap, which would be downloaded without being hashed. */
+/*
+ * Restores the digest state from the journal. It must end exactly where the durable prefix
+ * does. Older versions saved digests that extend past a gap, which would then be downloaded
+ * without being hashed.
+ */
 static enum useful digest_take(struct dc_fill *f, const struct journal *j, struct dc_err *err)
 {
     struct saved_digest *saved = &f->checkpoint.digest;
@@ -198,7 +205,10 @@ bool checkpoint_must_wait(const struct dc_fill *f)
     return continues_digest(f) && dc_filter_zero_holds_bytes(f->source.readers[0].pipe.top);
 }
 
-/* The bytes of the saved digest, and once that is complete, the zeros behind the image. */
+/*
+ * Formats the journal's durable ranges: the bytes covered by the saved digest and, once that is
+ * complete, the zeroed space after the image.
+ */
 static char *format_hashed_ranges(const struct dc_fill *f)
 {
     const uint64_t at = f->checkpoint.digest.at;
@@ -216,7 +226,10 @@ static char *format_hashed_ranges(const struct dc_fill *f)
                        prefix == 0 && tail[0] ? " " : "", tail);
 }
 
-/* Set what the journal records as durable, with its sum and digest. False: out of memory. */
+/*
+ * Sets the journal's durable ranges, content checksum and digest state. Returns false if out of
+ * memory.
+ */
 static bool describe_durable(const struct dc_fill *f, struct journal *j)
 {
     const struct written_map *written = &f->checkpoint.written;
@@ -229,7 +242,10 @@ static bool describe_durable(const struct dc_fill *f, struct journal *j)
         saved = f->checkpoint.digest;
         j->durable = format_hashed_ranges(f);
     } else {
-        /* The next run may get ranges. During a recheck, the target may have other bytes. */
+        /*
+         * Save the digest in case the next run can use ranges. Not while rechecking an earlier
+         * run, whose data may differ from what was hashed.
+         */
         if (digest && !reading->checkpoint.rechecks)
             saved.len = dc_filter_digest_save(digest, saved.state, &saved.at);
         j->durable = written_text(written, many ? 0 : RANGES_MOST);
@@ -245,7 +261,7 @@ static bool describe_durable(const struct dc_fill *f, struct journal *j)
     return j->durable && (j->bits || !many) && (j->digest_state || saved.len == 0);
 }
 
-/* UINT64_MAX for a device. */
+/* Returns the length of a file target, or UINT64_MAX for a device. */
 static uint64_t find_length(const struct dc_target *t)
 {
     struct stat st;
@@ -255,7 +271,10 @@ static uint64_t find_length(const struct dc_target *t)
     return fstat(t->fd, &st) == 0 ? (uint64_t)st.st_size : 0;
 }
 
-/* Whether the target has what the journal says; a failure, if it is another one altogether. */
+/*
+ * Checks that the target still contains what the journal records. Fails if the journal belongs
+ * to a different target.
+ */
 static enum useful compare_target(const struct dc_fill *f, const struct journal *j,
                                   struct dc_err *err)
 {
@@ -264,7 +283,7 @@ static enum useful compare_target(const struct dc_fill *f, const struct journal 
     if (samples_compare(&j->samples, &f->out.target, &same, err) != 0)
         return USE_FAILED;
     const bool is_renumbered = same && j->sum[0] && !f->request.spec.journal_target;
-    /* Zeros alone prove no target, and cost little to write again. */
+    /* Zeros cannot identify a target, and are cheap to write again. */
     if (is_renumbered && j->samples.n == 0 && strcmp(j->target, f->checkpoint.target) != 0)
         return USELESS;
     if (is_renumbered || strcmp(j->target, f->checkpoint.target) == 0)
@@ -277,8 +296,8 @@ static enum useful compare_target(const struct dc_fill *f, const struct journal 
 }
 
 /*
- * For a journal with neither samples nor a sum, as version 0.2.0 has written them: a file that
- * ends too early is not believed, nor a disk that begins like a new volume.
+ * Sanity check for journals from version 0.2.0, which have no samples or checksum. Rejects a
+ * file that is too short, and a device that starts with zeros like a new volume.
  */
 static bool is_plausible(const struct dc_fill *f)
 {
@@ -291,7 +310,7 @@ static bool is_plausible(const struct dc_fill *f)
     return head && dc_target_read(t, head, len, 0) == (ssize_t)len && !dc_all_zero(head, len);
 }
 
-/* Sets f->checkpoint.written, which is empty, to what is durable. */
+/* Validates the journal and loads its durable ranges into the empty `f->checkpoint.written`. */
 static enum useful resume_from(struct dc_fill *f, const struct journal *j, struct dc_err *err)
 {
     struct written_map *written = &f->checkpoint.written;
@@ -315,18 +334,25 @@ static enum useful resume_from(struct dc_fill *f, const struct journal *j, struc
     return use;
 }
 
-/* Nothing is written yet. j: the journal that it is to be filled from; NULL: none. */
+/*
+ * Creates an empty map of written ranges. `j` is the journal that will be loaded into it, or
+ * NULL.
+ */
 static int open_map(struct dc_fill *f, const struct journal *j, struct dc_err *err)
 {
     const struct dc_fill_spec *spec = &f->request.spec;
     const bool may_prove =
         spec->journal_path && !spec->journal_target && !spec->group && (!j || j->sum[0]);
-    /* An image that tells no size may have any: what the file system has room for may change. */
+    /*
+     * If the image size is unknown, use a fixed size, since the file system's free space can
+     * change between runs.
+     */
     uint64_t size = f->out.target.device            ? f->out.target.size
                     : f->image.state >= IMAGE_SIZED ? f->image.bytes
                                                     : WRITTEN_UNSIZED;
 
-    if (j && j->volume == WRITTEN_UNSIZED) /* in older journals, also that of a larger volume */
+    /* Older journals also use this size for larger volumes. */
+    if (j && j->volume == WRITTEN_UNSIZED)
         size = DC_MIN(size, WRITTEN_UNSIZED);
     written_close(&f->checkpoint.written);
     f->checkpoint.samples = j ? j->samples : (struct samples){0};
@@ -349,7 +375,10 @@ int checkpoint_take(struct dc_fill *f, const struct journal *j, struct dc_err *e
         return -1;
     if (use == USELESS) {
         f->checkpoint.restarted = true;
-        /* Should the source be what it was again, by then the target would not be. */
+        /*
+         * Remove the journal. The source might revert to the old version, but the target is
+         * about to be overwritten.
+         */
         if (open_map(f, NULL, err) != 0 || checkpoint_discard(f, err) != 0)
             return -1;
         return f->out.target.device ? 0 : dc_target_empty(&f->out.target, err);
@@ -372,16 +401,17 @@ int checkpoint_save(struct dc_fill *f, struct dc_err *err)
         (f->sharing.role == SHARING_FOLLOWS && !f->sharing.leader))
         return 0;
     if (f->sharing.leader && (f->request.spec.verify || f->request.spec.sums_content))
-        return 0; /* the sums of what it has are known at the end alone */
+        return 0; /* A follower gets its content checksum from the leader only at the end. */
     if (f->sharing.leader)
         samples_adopt(&f->checkpoint.samples, &f->sharing.leader->checkpoint.samples,
                       &f->checkpoint.written);
     j.samples = f->checkpoint.samples;
-    if (!f->out.target.device) /* holes at its end are durable without making it longer */
+    if (!f->out.target.device) /* Trailing holes count as durable without extending the file. */
         j.length = DC_MIN(find_length(&f->out.target), written_end(&f->checkpoint.written));
     memcpy(j.source, f->request.source_name, sizeof j.source);
     memcpy(j.target, f->checkpoint.target, sizeof j.target);
-    if (!source_has_moved(get_reading_fill(f))) /* else it starts over */
+    /* After a mirror switch, omit the validator so that the next run starts over. */
+    if (!source_has_moved(get_reading_fill(f)))
         memcpy(j.validator, f->source.info.validator, sizeof j.validator);
     memcpy(j.validators, f->source.validators, sizeof j.validators);
     memcpy(j.format, f->source.info.format, sizeof j.format);

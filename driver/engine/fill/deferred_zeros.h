@@ -14,20 +14,29 @@
 
 #include "decant/err.h"
 
-/* Begins as zeros. */
+/* Initialize to zero. */
 struct deferred_zeros {
-    uint8_t *bits; /* one for each granule; NULL: not open */
+    uint8_t *bits; /* One bit per granule. NULL if not open. */
     uint64_t granule;
-    size_t first, end; /* no bit outside this range is set */
+    size_t first, end; /* All set bits are in [first, end). */
 };
 
-/* For an image of up to `bytes`. The granule is doubled until 64 KiB of bits cover that. */
+/*
+ * Creates the bitmap for an image of up to `bytes`. `granule` is doubled until the bitmap fits
+ * in 64 KiB.
+ */
 int deferred_zeros_open(uint64_t bytes, uint64_t granule, struct deferred_zeros *ret,
                         struct dc_err *err);
 void deferred_zeros_close(struct deferred_zeros *d);
-/* Shorten *len to the first part of a hole. True: that part is deferred; false: zero it at once. */
+/*
+ * Handles the first part of a hole and reduces `*len` to that part. Returns true if it was
+ * deferred, or false if the caller must zero it immediately.
+ */
 bool deferred_zeros_add(struct deferred_zeros *d, uint64_t off, uint64_t *len);
-/* Remove the first range, of at most `most` bytes rounded up to a granule. False: there is none. */
+/*
+ * Removes and returns the first deferred range, limited to `most` bytes rounded up to a
+ * granule. Returns false if there is none.
+ */
 bool deferred_zeros_take(struct deferred_zeros *d, uint64_t most, uint64_t *ret_off,
                          uint64_t *ret_len);
 bool deferred_zeros_is_empty(const struct deferred_zeros *d);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fill/descriptor.c - the stages of a connection whose source is a VMDK image in several files. */
+/* fill/descriptor.c - builds the pipeline for a VMDK image that consists of several files. */
 #include "fill/descriptor.h"
 
 #include <stdio.h>
@@ -17,7 +17,10 @@ bool descriptor_is_wanted(const struct pipeline *p)
            (p->want == PIPELINE_NAMED && p->named == &dc_image_vmdk);
 }
 
-/* The first extent may be a disk of its own with such a name: then its head says so. */
+/*
+ * Returns true if the archive member is a VMDK extent. A file named like a first extent may be
+ * a complete disk, so its header is checked too.
+ */
 static bool is_streamed_extent(const struct pipeline *p, const char *format, const void *head,
                                size_t len)
 {
@@ -43,13 +46,14 @@ bool descriptor_begin(struct pipeline *p, const char *format, const void *head, 
 
     if (!descriptor_is_wanted(p))
         return false;
-    /* A file of an archive counts as it is, once the method of a zip is undone. */
+    /* An archive member qualifies only if it has no compression besides the zip's own. */
     if (p->disk && p->unpacks != p->disk_unpacks + (p->disk->deflated || p->disk->codec))
         return false;
     if (is_streamed_extent(p, format, head, len)) {
         p->extents.step = EXTENTS_GUESSING;
     } else if (reaches_extents && dc_vmdk_is_descriptor(head, len)) {
-        struct dc_err ignored = {0}; /* that it is not the disk */
+        /* Parsing fails for a descriptor, but still fills in the image details. */
+        struct dc_err ignored = {0};
 
         (void)dc_image_vmdk.parse(head, len, UINT64_MAX, &p->head, &p->source->info.image,
                                   &ignored);
@@ -61,7 +65,7 @@ bool descriptor_begin(struct pipeline *p, const char *format, const void *head, 
 
 /* --- In an archive --- */
 
-/* A second pass has to bring the same bytes. */
+/* Returns true if the source can be read a second time, unlike a pipe or an upload. */
 static bool can_read_again(const struct pipeline *p)
 {
     const enum dc_source_kind kind = p->extents.spec.spec.kind;
@@ -88,7 +92,10 @@ static int open_archive_stage(struct pipeline *p, struct archive_extents_options
     return 0;
 }
 
-/* The only extent of a disk of ESXi tells the size. */
+/*
+ * Starts reading extents before the descriptor is known. An unnumbered extent, as ESXi writes,
+ * is the whole disk and so gives its size.
+ */
 static int begin_guessing(struct pipeline *p, struct dc_err *err)
 {
     struct dc_extent_name name;
@@ -126,9 +133,12 @@ int descriptor_begin_again(struct pipeline *p, struct dc_err *err)
     return open_archive_stage(p, &(struct archive_extents_options){0}, err);
 }
 
-/* --- Beside the descriptor --- */
+/* --- Extents in the descriptor's directory --- */
 
-/* The digest is of the extents from here on. */
+/*
+ * Replaces the descriptor with its extent files as the source. The digest restarts and covers
+ * only the extents.
+ */
 static int replace_source(struct pipeline *p, struct dc_err *err)
 {
     struct pipeline_extents *x = &p->extents;

@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fill/fill.c - one fill as a state machine on a loop.
+ * fill/fill.c - the state machine of a fill, driven by an event loop.
  *
  *   start -> read head -> open target -> [read tables] -> write
- *   write -> drain -> sync -> write                a checkpoint, once a second
+ *   write -> drain -> sync -> write        a checkpoint, once a second
  *   write -> drain -> sync -> [verify] -> finish -> done
- *   start -> join -> follow -> drain ...           writes what another one reads: shared_follower.c
- *   start -> files -> done                         a tree of files: files/files_fill.h
- *   sync -> start over -> start                    another one reads from here on: shared_leader.c
+ *   start -> join -> follow -> drain ...   shares another download (shared_follower.c)
+ *   start -> files -> done                 a directory tree (files/files_fill.h)
+ *   sync -> start over -> start            another fill takes the lead (shared_leader.c)
  *
- * Any of them may fail or be cancelled: abort waits until nothing is in flight, for the kernel
- * reads from our buffers until then, and no flush is under way, for closing would wait for it and
- * the loop with it. Then it goes to failed, or starts over where the source may be read in another way.
- * Only loop callbacks run the machine, so that nothing is freed under the feet of a source or a caller.
+ * An error or a cancellation leads to the abort state. That waits for all writes, because the
+ * kernel still uses their buffers, and for any flush, because closing the target would block
+ * the loop. The fill then fails, or starts over if the source can be read in another way. The
+ * state machine runs only from loop callbacks, so nothing is freed while a source or a caller
+ * is using it.
  *
- * drain and sync also run once a second in mid-fill: only what has been flushed is "durable". Nothing is read
- * meanwhile, so a target that has time to spare is flushed ahead, and then has little left to do.
+ * Only flushed data counts as durable. Reading pauses during a checkpoint, so a target with
+ * idle time is flushed early to keep that pause short.
  */
 #include <assert.h>
 #include <inttypes.h>
@@ -37,9 +38,12 @@
 #include "filter/filter.h"
 #include "location/kinds.h"
 
-/* --- What a fill reports of itself --- */
+/* --- Progress reports --- */
 
-/* What was given piece by piece and then copied or written as a whole is counted once. */
+/*
+ * Caps the progress counters, since data that is written and later copied or rewritten is
+ * counted twice.
+ */
 static void limit_to_image(const struct dc_fill *f, struct dc_fill_progress *p)
 {
     uint64_t most = f->out.target.size;
@@ -72,7 +76,10 @@ static void note_left_out(struct dc_sink *k, struct dc_fill_progress *p)
         memcpy(p->note, owners, sizeof owners);
 }
 
-/* shown: the state that users see. What has not changed since the last report stays. */
+/*
+ * Builds a progress report, starting from the previous one. `shown` is the state to report to
+ * users.
+ */
 static void progress_read(const struct dc_fill *f, enum dc_fill_state shown,
                           struct dc_fill_progress *p)
 {
@@ -90,8 +97,8 @@ static void progress_read(const struct dc_fill *f, enum dc_fill_state shown,
     p->total = f->source.info.served_bytes;
     p->image = f->image.state >= IMAGE_SIZED ? f->image.bytes : 0;
     p->touched = f->out.touched || (f->out.target.fd >= 0 && !f->out.target.device);
-    p->connections =
-        f->source.ahead.running + !readers_over(f); /* the stream, or its standby */
+    /* Include the main stream, even while it is paused. */
+    p->connections = f->source.ahead.running + !readers_over(f);
     p->resumed = f->checkpoint.resumed;
     p->verified =
         f->verify.readback ? dc_readback_bytes(f->verify.readback) : f->verify.verified;
@@ -99,7 +106,7 @@ static void progress_read(const struct dc_fill *f, enum dc_fill_state shown,
     p->resumable = f->checkpoint.saved;
     memcpy(p->format, f->source.info.format, sizeof p->format);
     memcpy(p->validator, f->source.info.validator, sizeof p->validator);
-    /* What a seek throws away was pulled as well: the number never falls. */
+    /* A seek discards buffered data, but the reported count must never decrease. */
     p->pulled = DC_MAX(p->pulled, total.pulled + total.held);
     p->retries = total.retries;
     (void)snprintf(p->waits, sizeof p->waits, "%s",
@@ -120,7 +127,7 @@ static void progress_read(const struct dc_fill *f, enum dc_fill_state shown,
         limit_to_image(f, p);
 }
 
-/* Is there nothing that is worth a report? */
+/* Returns true if nothing worth reporting has changed. */
 static bool progress_is_same(const struct dc_fill_progress *a, const struct dc_fill_progress *b)
 {
     return a->state == b->state && a->total == b->total && a->pulled == b->pulled &&
@@ -133,7 +140,7 @@ static bool progress_is_same(const struct dc_fill_progress *a, const struct dc_f
 
 enum { TICK_MS = 100, STILL_TICKS = DC_TARGET_STILL_S * 1000 / TICK_MS };
 
-/* --- The states; each returns the next, or itself when it has to wait --- */
+/* --- State handlers. Each returns the next state, or its own state to wait. --- */
 
 static enum fill_state fill_files(struct dc_fill *f)
 {
@@ -153,13 +160,16 @@ static enum fill_state fill_start(struct dc_fill *f)
     }
     sharing_enter(f);
     if (f->sharing.leader) {
-        fill_source_close(f); /* one that was rewound */
+        fill_source_close(f); /* A rewound source may still be open. */
         return FILL_JOIN;
     }
     return fill_source_open(f, &f->err) == 0 ? FILL_READ_HEAD : FILL_ABORT;
 }
 
-/* An encrypted source has compared it, as nobody else sees the bytes as served. */
+/*
+ * Takes the checksum from an encrypted source, which verifies it itself because no other stage
+ * sees the encrypted bytes.
+ */
 static int take_stored_checksum(struct dc_fill *f, const struct dc_source *source)
 {
     if (!source || !source->digest[0])
@@ -195,7 +205,9 @@ static int check_checksum(struct dc_fill *f)
             "the download continued at another mirror, which has a different file: the "
             "checksum of both parts is %s, expected %s",
             f->report.digest, wanted);
-    /* A digest that has resumed includes bytes of what may have been another version. */
+    /*
+     * A resumed digest may include data from another version of the file, so allow a restart.
+     */
     f->verify.doubts =
         f->checkpoint.resumed > 0 && !f->checkpoint.rechecks && f->source.validators[0];
     (void)dc_fail(&f->err, DC_CORRUPT, 0, "the checksum of the source is %s, expected %s%s",
@@ -204,7 +216,7 @@ static int check_checksum(struct dc_fill *f)
     return dc_err_set_checksum_differs(&f->err);
 }
 
-/* A source that is read as a whole has to bring what it has announced. */
+/* Checks that a source that was read in full delivered its announced size. */
 static int check_total(struct dc_fill *f)
 {
     uint64_t total = f->source.info.served_bytes,
@@ -237,7 +249,9 @@ static int check_source(struct dc_fill *f)
     return 0;
 }
 
-/* Followers copy what they have missed from the target: all of it has to be there. */
+/*
+ * Waits for writes in flight, so that followers can copy the data they missed from this target.
+ */
 static enum fill_state fill_settle(struct dc_fill *f)
 {
     if (f->out.sink->in_flight > 0)
@@ -274,7 +288,10 @@ static enum fill_state fill_sync(struct dc_fill *f)
     f->out.synced_ns = dc_clock_ns();
     f->sharing.copied_durable = f->sharing.copied;
     bool all = fill_is_all_put(f);
-    /* What is over in a moment has no use for a journal, and that costs a small fill a tenth. */
+    /*
+     * Skip the journal if the fill is about to finish. Writing it would add about 10% to a
+     * small fill.
+     */
     bool reads_back = f->request.spec.verify || f->checkpoint.proves;
     bool over = all && !reads_back && !f->sharing.followers;
     if (!over && checkpoint_save(f, &f->err) != 0)
@@ -299,7 +316,7 @@ static enum fill_state fill_finish(struct dc_fill *f)
     uint64_t bytes = DC_MAX(spec->file_bytes, f->image.bytes);
 
     if (f->sharing.followers)
-        return FILL_FINISH; /* they copy from the target */
+        return FILL_FINISH; /* Followers still copy from this target. */
     if (spec->target == DC_TARGET_FILE &&
         dc_target_finish_file(&f->out.target, spec->target_path, bytes, &f->err) != 0)
         return FILL_ABORT;
@@ -312,7 +329,7 @@ static enum fill_state fill_finish(struct dc_fill *f)
 
 static enum fill_state fill_abort(struct dc_fill *f)
 {
-    struct dc_err ignored = {0}; /* the first failure is what counts */
+    struct dc_err ignored = {0}; /* Only the first error is reported. */
 
     if (f->files)
         return dc_files_fill_abort(f->files, &f->err) ? FILL_FAILED : FILL_ABORT;
@@ -323,7 +340,7 @@ static enum fill_state fill_abort(struct dc_fill *f)
         return FILL_ABORT;
     if (f->verify.readback) {
         dc_readback_cancel(f->verify.readback);
-        return FILL_ABORT; /* its end runs us again */
+        return FILL_ABORT; /* The read-back's callback wakes the fill. */
     }
     if (f->out.sink && f->out.sink->in_flight > 0)
         return FILL_ABORT;
@@ -381,7 +398,7 @@ static void fill_enter(struct dc_fill *f, enum fill_state next)
     f->state = next;
 }
 
-/* --- Running it --- */
+/* --- Driving the state machine --- */
 
 static void fill_free(struct dc_fill *f)
 {
@@ -410,14 +427,14 @@ static void fill_free_at(struct dc_fill **f)
         fill_free(*f);
 }
 
-/* Everything of it is closed before its owner hears of the end. */
+/* Releases all of the fill's resources, and only then calls its `done` callback. */
 static void fill_end(struct dc_fill *f)
 {
     struct dc_fill_events ev = f->ev;
     struct dc_fill_progress progress;
     struct dc_err err = f->err, ignored = {0};
 
-    /* What is wrong in itself does not become right by going on. */
+    /* Resuming cannot fix a corrupt source. */
     if (err.kind == DC_CORRUPT)
         (void)checkpoint_discard(f, &ignored);
     progress_read(f, states[f->state].shown, &progress);
@@ -438,7 +455,10 @@ static bool fill_is_ending(const struct dc_fill *f)
     return f->state == FILL_ABORT || f->state == FILL_DONE || f->state == FILL_FAILED;
 }
 
-/* All new requests in one call; also those of a fill that is ending: their writes have to end. */
+/*
+ * Submits all queued writes in one batch. An aborting fill does this too, since it waits for
+ * them to complete.
+ */
 static void fill_submit(struct dc_fill *f)
 {
     struct dc_err err = {0};
@@ -485,7 +505,10 @@ static void sink_ready(struct dc_loop_fd *w, uint32_t events)
     fill_run(f);
 }
 
-/* A request cannot be taken back from the kernel, so a target that hangs can only be named. */
+/*
+ * Reports a stalled target. Nothing more can be done, because I/O in the kernel cannot be
+ * cancelled.
+ */
 static void watch_target(struct dc_fill *f, struct dc_fill_progress *now)
 {
     const bool has_work = f->files
@@ -512,10 +535,10 @@ static void on_tick(struct dc_loop_timer *t)
         f->report = now;
         f->ev.progress(f->ev.arg, &now);
     }
-    fill_wake(f); /* a checkpoint may be due while the source is silent */
+    fill_wake(f); /* A checkpoint may be due even if no data arrives. */
 }
 
-/* --- Starting it --- */
+/* --- Starting a fill --- */
 
 static int fill_make(struct dc_loop *loop, const struct dc_fill_spec *spec,
                      const struct dc_fill_events *events, struct dc_fill **ret,
@@ -539,7 +562,10 @@ static int fill_make(struct dc_loop *loop, const struct dc_fill_spec *spec,
     return 0;
 }
 
-/* The source in its middle has grown too, so that each of the two halves has its own end. */
+/*
+ * Converts a spec from a caller built against another version. The embedded `dc_source_spec`
+ * can also differ in size, so the parts before and after its end are converted separately.
+ */
 static int widen_spec(const struct dc_fill_spec *given, size_t size, size_t source_size,
                       struct dc_fill_spec *ret, struct dc_err *err)
 {
@@ -572,15 +598,15 @@ int dc_fill_start_sized(struct dc_loop *loop, const struct dc_fill_spec *spec, s
     }
     fill_enter(f, next);
     dc_loop_timer_arm(loop, &f->tick, TICK_MS);
-    fill_wake(f); /* also to tell what went wrong already */
+    fill_wake(f); /* Also reports any error from fill_start(). */
     *ret = dc_steal(f);
     return 0;
 }
 
 void dc_fill_limit(struct dc_fill *fill, uint64_t bytes_per_s)
 {
-    fill->request.spec.source.bytes_per_s =
-        bytes_per_s; /* connections that come later bring it */
+    /* Sources opened later take the limit from the spec. */
+    fill->request.spec.source.bytes_per_s = bytes_per_s;
     if (fill->files)
         dc_files_fill_limit(fill->files, bytes_per_s);
     if (fill->source.http)

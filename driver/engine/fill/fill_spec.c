@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fill/fill_spec.c - what a fill is asked for: checked and copied before anything is opened. */
+/* fill/fill_spec.c - validates and copies a fill's spec before anything is opened. */
 #include "fill/fill_spec.h"
 
 #include <inttypes.h>
@@ -62,7 +62,10 @@ static int source_check(const struct dc_fill_spec *spec, struct dc_err *err)
     return 0;
 }
 
-/* "sha256" asks for a digest, "sha256:HEX" for a comparison as well. */
+/*
+ * Parses the checksum option. "sha256" only computes a digest, and "sha256:HEX" also verifies
+ * it.
+ */
 static int checksum_take(const char *checksum, struct fill_request *a, struct dc_err *err)
 {
     char taken[DC_DIGEST_TEXT];
@@ -87,7 +90,8 @@ static int copy_request(const struct dc_fill_spec *spec, struct fill_request *a,
     a->spec.verify = spec->verify && !a->verifies_files;
     a->spec.sums_content = spec->sums_content && spec->target != DC_TARGET_DIRECTORY;
     (void)snprintf(a->id, sizeof a->id, "%s", spec->id ? spec->id : "-");
-    a->spec.checksum = NULL; /* a->checksum and a->algorithm have it in one form */
+    /* Stored in normalized form in `a->checksum` and `a->algorithm`. */
+    a->spec.checksum = NULL;
     if (dc_fields_own(dc_fill_fields, &a->spec, &a->packed, err) != 0)
         return -1;
     dc_autofree char *name =

@@ -1,28 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fill/fill_spec.h - what a fill is asked for: checked and copied before anything is opened. */
+/* fill/fill_spec.h - validates and copies a fill's spec before anything is opened. */
 #pragma once
 #include "base/crypto/digest.h"
 #include "decant/fill.h"
 #include "location/fields.h"
 #include "location/specs.h"
 
-#define FILL_SPILL_DIR "/var/tmp" /* unless another is named: local disk, not memory */
+/* Default for temporary files: on disk, whereas /tmp may be in memory. */
+#define FILL_SPILL_DIR "/var/tmp"
 
-/* With strings of its own. */
+/* A validated copy of a fill's spec that owns its strings. */
 struct fill_request {
-    struct dc_fill_spec spec; /* points into packed              */
+    struct dc_fill_spec spec; /* Points into `packed`. */
     struct dc_packed packed;
-    uint64_t asked_bytes_per_s; /* that of the spec follows dc_fill_limit() */
+    /* The original rate limit. dc_fill_limit() changes the one in `spec`. */
+    uint64_t asked_bytes_per_s;
     char id[65];
-    char checksum[DC_DIGEST_TEXT];   /* to compare, in lower case; "": none */
-    char algorithm[16];              /* of the digest; "": none             */
-    char source_name[DC_SHA256_HEX]; /* for the journal                     */
-    bool verifies_files; /* of a directory, in place of spec.verify: its sink reads them back */
+    char checksum[DC_DIGEST_TEXT];   /* Expected checksum in lower case, or "". */
+    char algorithm[16];              /* Digest algorithm, or "" for none. */
+    char source_name[DC_SHA256_HEX]; /* Hash that identifies the source in the journal. */
+    /* Replaces `spec.verify` for a directory target, whose sink reads the files back itself. */
+    bool verifies_files;
 };
 
-/* DC_BAD_INPUT says what cannot be asked. */
+/* Validates and copies `spec`. Fails with DC_BAD_INPUT if it is invalid. */
 int fill_request_make(const struct dc_fill_spec *spec, struct fill_request *ret,
                       struct dc_err *err);
-/* Do both ask the same of the same source, so that one download is enough? */
+/*
+ * Returns true if both fills read the same source in the same way, so that they can share a
+ * download.
+ */
 bool fill_request_matches(const struct fill_request *a, const struct fill_request *b);
 void fill_request_done(struct fill_request *a);

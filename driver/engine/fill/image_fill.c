@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fill/image_fill.c - an image with tables: they are read first, then its clusters in the file's order.
+ * fill/image_fill.c - reads an image's allocation tables, then its clusters in file order.
  *
- * An image whose map does not fit into the memory comes in windows, each with a map of its own.
+ * If the cluster map does not fit in memory, the disk is processed in several windows, each
+ * with its own map.
  */
 
 #include "base/num.h"
@@ -12,9 +13,10 @@
 #include "format/image_load.h"
 #include "location/kinds.h"
 
-#define MAP_MEMORY    (16 * DC_MIB)
-#define HASH_MEMORY   (4 * DC_MIB)
-#define REQUEST_BYTES DC_MIB /* come while another range is asked for */
+#define MAP_MEMORY  (16 * DC_MIB)
+#define HASH_MEMORY (4 * DC_MIB)
+/* Downloading this much takes about as long as a new range request. */
+#define REQUEST_BYTES DC_MIB
 #define SPILL_BYTES   (4 * DC_GIB)
 #define USUAL_CLUSTER (64 * DC_KIB)
 enum { CLUSTERS_HELD = 48 };
@@ -28,7 +30,8 @@ static bool is_run_durable(void *arg, const struct dc_image_run *run, uint64_t a
 }
 
 /*
- * At worst each cluster is a run of the map. The threads that unpack hold some clusters, too.
+ * Reserves memory for the map, at worst one entry per cluster, and for the clusters held by the
+ * decompression threads.
  */
 static int take_memory(struct dc_fill *f, struct dc_err *err)
 {
@@ -67,14 +70,17 @@ static void skip_durable(struct dc_fill *f)
 
     if (f->checkpoint.resumed == 0 || f->checkpoint.rechecks)
         return;
-    /* Without memory for the cuts all is read again, so some bytes may be written again. */
+    /* If splitting the map runs out of memory, some data is merely read and written again. */
     (void)dc_image_map_skip(f->tables.map, DC_IMAGE_SKIP_MOST, is_run_durable, f);
     dc_image_map_total(f->tables.map, &total);
     if (f->tables.map->first && f->tables.map->last)
         f->checkpoint.resumed = f->tables.head.virtual_bytes - total.zeros - total.data;
 }
 
-/* The digest has to be of the pass that follows, not of what was read along with the tables. */
+/*
+ * Rewinds the source and resets the digest, so that it covers the data pass and not the earlier
+ * table reads.
+ */
 static int rewind_for_digest(struct reader *c, struct dc_err *err)
 {
     if (dc_stage_seek(c->pipe.top, 0, UINT64_MAX, err) != 0)
@@ -82,7 +88,10 @@ static int rewind_for_digest(struct reader *c, struct dc_err *err)
     return dc_filter_digest_restart(c->pipe.digest, err);
 }
 
-/* The first reader, which is rewound, then only computes the digest. */
+/*
+ * Adds a reader for the image data. The first reader, already rewound, then only computes the
+ * digest.
+ */
 static int add_second_reader(struct dc_fill *f, struct dc_err *err)
 {
     struct fill_source *s = &f->source;
@@ -95,7 +104,10 @@ static int add_second_reader(struct dc_fill *f, struct dc_err *err)
                                s->tables.account, &s->chunk_hashes, err);
 }
 
-/* The digest cannot verify so many tables, but everything that a second reader reads is verified. */
+/*
+ * Reloads the tables through a second reader, all of whose reads are verified. Used when there
+ * are too many table reads for the digest stage to verify.
+ */
 static enum dc_pull reload_tables(struct dc_fill *f, struct dc_err *err)
 {
     struct reader *first = &f->source.readers[0];
@@ -132,9 +144,9 @@ bool image_has_more(const struct dc_fill *f)
 }
 
 /*
- * The clusters lie so that one pass over the file is not enough for both the digest and the volume.
- * A file is read twice, for that costs least, and so are the extents of a descriptor. A download
- * goes by as a stream, and is read twice only if that has failed.
+ * Handles a cluster order that prevents one pass from serving both the digest and the target.
+ * Local files and VMDK extents are read twice, which is cheapest for them. A download is
+ * streamed, and is read twice only if that fails.
  */
 static int read_for_digest(struct dc_fill *f, struct reader *c, struct dc_err *err)
 {
@@ -168,7 +180,10 @@ int image_read_map(struct dc_fill *f, struct reader *c, struct dc_err *err)
     return read_for_digest(f, c, err);
 }
 
-/* Whoever asked for this fill can do so. */
+/*
+ * Returns the advice to give the user if the image cannot be streamed within the spill file's
+ * limit.
+ */
 static const char *spill_advice(const struct dc_fill *f)
 {
     if (f->source.readers[0].pipe.unpacks > 0)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fill/journal.c - how far a fill has come, as text and as a file. */
+/* fill/journal.c - serializes and stores a fill's journal. */
 #include "fill/journal.h"
 
 #include <errno.h>
@@ -19,8 +19,8 @@
 /* --- Text --- */
 
 /*
- * Who knows no bits would find nothing durable, and a sum of what is: for him this is of another
- * volume, and he starts over.
+ * With a bitmap, "volume" is stored as 0, so that older versions start over. They would
+ * otherwise ignore the bitmap but keep its checksum.
  */
 static json_t *journal_json(const struct journal *j)
 {
@@ -79,7 +79,7 @@ static bool take_copy(const json_t *root, const char *key, char **ret)
     return !text || *ret;
 }
 
-/* What is durable, as ranges or as bits, and of how many bytes they tell. */
+/* Parses the durable ranges or bitmap, and the size of the area they describe. */
 static bool take_durable(const json_t *root, struct journal *j)
 {
     return take_copy(root, "durable", &j->durable) && take_copy(root, "bits", &j->bits) &&

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fill/journal.h - how far a fill has come, in a file that survives it.
+ * fill/journal.h - records a fill's progress in a file, so that the fill can resume.
  *
- * Text: a line "decant-journal 1 SHA256", and JSON that the digest is of. Replaced as a whole at
- * each checkpoint, after the target has been flushed: what it says is there is there. It holds no
- * credentials: of the url only a digest.
+ * The file has the line "decant-journal 1 SHA256", followed by the JSON that the digest covers.
+ * It is replaced at each checkpoint after the target has been flushed, so everything it lists
+ * is durable. It stores only a hash of the URL, and thus no credentials.
  */
 #pragma once
 #include <stdbool.h>
@@ -18,38 +18,43 @@
 #include "source/version.h"
 
 struct journal {
-    char source[DC_SHA256_HEX];       /* of the url or path                                  */
-    char target[256];                 /* what it is, not only how it is called                */
-    char validator[256];              /* of the source                                        */
-    char validators[DC_VERSION_TEXT]; /* its ETag and date; "" in journals of older versions */
-    char format[16];                  /* of the source                                        */
-    uint64_t served;                  /* bytes of the source; 0: not known                    */
-    uint64_t volume;                  /* bytes that durable may tell of                       */
-    char sum[DC_SUM_TEXT];            /* of what is durable, for a read-back; "": not kept   */
-    char *durable;          /* written_text(); malloc'ed                               */
-    char *bits;             /* or written_bits(); malloc'ed, NULL: none               */
-    char digest[16];        /* algorithm; "": none                                  */
-    uint64_t digest_at;     /* bytes of the source in digest_state                   */
-    char *digest_state;     /* hexadecimal; malloc'ed, NULL: none                    */
-    struct samples samples; /* of what is durable; none in journals of version 0.2.0 */
-    uint64_t length;        /* bytes that a file has at least; 0: not known          */
+    char source[DC_SHA256_HEX];       /* Hash of the URL or path. */
+    char target[256];                 /* Identity of the target, independent of its path. */
+    char validator[256];              /* Version of the source. */
+    char validators[DC_VERSION_TEXT]; /* The source's ETag and date. "" in older journals. */
+    char format[16];                  /* Format of the source. */
+    uint64_t served;                  /* Size of the source, or 0 if unknown. */
+    uint64_t volume;                  /* Size of the area that `durable` describes. */
+    char sum[DC_SUM_TEXT]; /* Content checksum of the durable data, or "" if not computed. */
+    char *durable;         /* Output of written_text(). Owned. */
+    char *bits;      /* Output of written_bits(), which overrides `durable`, or NULL. Owned. */
+    char digest[16]; /* Digest algorithm, or "" for none. */
+    uint64_t digest_at; /* Source bytes covered by `digest_state`. */
+    char *digest_state; /* Hexadecimal, or NULL. Owned. */
+    /* Hashes of some durable sectors. Empty in journals from version 0.2.0. */
+    struct samples samples;
+    uint64_t length; /* Minimum length of a file target, or 0 if unknown. */
 };
 
 /*
- * *ret_found false: there is no such file. DC_CORRUPT when it is not what a fill has left there:
- * something else that is not to be overwritten. DC_DEVICE, ...
+ * Loads a journal, or sets `*ret_found` to false if the file does not exist. Fails with
+ * DC_CORRUPT if the file is not a valid journal, in which case it must not be overwritten. I/O
+ * errors give DC_DEVICE.
  */
 int journal_load(const char *path, struct journal *ret, bool *ret_found, struct dc_err *err);
 int journal_save(const char *path, const struct journal *j, struct dc_err *err);
-/* Absent is fine. */
+/* Removes the journal. A missing file is not an error. */
 int journal_remove(const char *path, struct dc_err *err);
-void journal_done(struct journal *j); /* a zeroed one is allowed */
+void journal_done(struct journal *j); /* Accepts a zeroed struct. */
 
-/* The file alone, for the parent of a confined process. *ret is from malloc; NULL: there is no such file. */
+/*
+ * File access without parsing, for the parent of a sandboxed process. The caller frees `*ret`,
+ * which is NULL if the file does not exist.
+ */
 #define JOURNAL_TEXT_MOST (4u << 20)
 int journal_read_text(const char *path, char **ret, struct dc_err *err);
 int journal_write_text(const char *path, const char *text, struct dc_err *err);
 
-/* The text of a journal: what load and save do, without a file. */
+/* Convert a journal to and from text, without file access. */
 char *journal_print(const struct journal *j, struct dc_err *err);
 int journal_parse(const char *text, struct journal *ret, struct dc_err *err);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fill/open_target.c - the target of a fill: its size, what its journal tells of it, and its sink. */
+/*
+ * fill/open_target.c - opens a fill's target and sink, checks the size and applies the journal.
+ */
 
 #include <inttypes.h>
 #include <string.h>
@@ -14,7 +16,10 @@
 #include "fill/state.h"
 #include "sink/target.h"
 
-/* A program that was killed holds its target until the kernel has ended what it had asked for. */
+/*
+ * How long to wait for a busy target. A killed process holds it until its outstanding I/O
+ * completes.
+ */
 #define RELEASE_NS (3 * DC_NS_PER_S)
 
 int fill_too_small(struct dc_fill *f, uint64_t need, const char *at_least)
@@ -51,7 +56,8 @@ static int target_open(struct dc_fill *f, bool keep)
             return -1;
         f->out.limit = f->out.target.size;
         f->out.target.reads_zero = spec->reads_as_zeros && !keep && !spec->preallocate;
-        f->request.spec.reads_as_zeros = false; /* a fill that starts over opens it again */
+        /* A restarted fill must not assume that the device is still blank. */
+        f->request.spec.reads_as_zeros = false;
         f->out.tail_end = spec->keep_tail ? 0 : f->out.target.size;
         if (spec->zero_limit > 0 && !spec->preallocate) {
             f->out.tail_end = DC_MIN(f->out.tail_end, spec->zero_limit);
@@ -65,7 +71,10 @@ static int target_open(struct dc_fill *f, bool keep)
     return spec->target == DC_TARGET_FILE ? open_here_or_by_parent(f, keep) : 0;
 }
 
-/* Where the file system does not know how, the writes will take it. */
+/*
+ * Preallocates the target if requested. If the file system cannot do that, zeros are written
+ * instead.
+ */
 static int preallocate_target(struct dc_fill *f)
 {
     uint64_t bytes = DC_MAX(f->request.spec.file_bytes, f->image.bytes);
@@ -87,13 +96,16 @@ int fill_sink_watch(struct dc_fill *f)
     return f->out.sink->fd >= 0 ? dc_loop_fd_add(f->loop, &f->out.watch, &f->err) : 0;
 }
 
-/* An archive brings its own sizes: whether they fit shows as they come. */
+/* Opens the sink. For a directory target, sizes are checked as the archive is unpacked. */
 static int sink_open(struct dc_fill *f)
 {
     struct dc_archive_options options;
 
     if (f->request.spec.target != DC_TARGET_DIRECTORY) {
-        /* Files have larger blocks than most devices, and may follow one. */
+        /*
+         * Use the block size of files, which is larger than that of most devices, so that files
+         * and devices can share a download and compare checksums.
+         */
         if ((f->request.spec.group || f->request.spec.sums_content) &&
             !f->request.spec.keep_tail)
             f->out.options.block_least = BLOCK_LEAST;
@@ -119,7 +131,10 @@ int fill_sink_open(struct dc_fill *f)
     return sink_open(f) == 0 ? fill_sink_watch(f) : -1;
 }
 
-/* With what an earlier run has left, if it was of this source and this target. */
+/*
+ * Opens the target, keeping an earlier run's data if the journal matches the source and the
+ * target.
+ */
 static int open_with_journal(struct dc_fill *f)
 {
     struct journal j = {0};
@@ -153,5 +168,5 @@ bool fill_target_waits(struct dc_fill *f)
     if (now - f->out.busy_ns >= RELEASE_NS)
         return false;
     dc_err_clear(&f->err);
-    return true; /* the next tick runs it again */
+    return true; /* The next tick retries. */
 }

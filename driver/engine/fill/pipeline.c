@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fill/pipeline.c - which stages a reader has: the first bytes of the source decide. */
+/* fill/pipeline.c - detects the source's format and builds the matching pipeline. */
 #include "fill/pipeline.h"
 
 #include <inttypes.h>
@@ -51,7 +51,10 @@ static struct dc_wrapper_options wrapper_options(const struct pipeline *p, const
                                        .waker = p->waker};
 }
 
-/* A zip that holds an OVA is only its compression: the disk is looked for in the OVA. */
+/*
+ * Treats a zip that contains an OVA as mere compression, so that the disk is searched for in
+ * the OVA.
+ */
 static void leave_zip(struct pipeline *p, const char *format)
 {
     if (!p->disk || !p->disk->zipped || !dc_name_is_ova(p->disk->name) ||
@@ -115,7 +118,10 @@ int archive_add_sum(struct pipeline *p, struct dc_err *err)
     return 0;
 }
 
-/* A download is not made twice where one pass serves: for a raw image, or the VMDK of an OVA, which is made for that. */
+/*
+ * Returns true if the checksum can be verified while copying, which avoids a second download.
+ * That works for raw images and for the stream-optimized VMDK of an OVA.
+ */
 static bool can_compare_in_passing(const struct pipeline *p)
 {
     return !p->local && !p->sum_first && (!p->head.format || p->head.packed_loosely);
@@ -152,7 +158,7 @@ enum dc_pull archive_find_disk(struct pipeline *p, struct dc_err *err)
         return got;
     p->disk = dc_wrapped_ref(disk);
     (void)snprintf(info->disk, sizeof info->disk, "%.255s", disk->name);
-    if (disk->in_blocks) { /* raw, whatever it looks like */
+    if (disk->in_blocks) { /* An XVA disk is always raw, so skip format detection. */
         info->virtual_bytes = disk->bytes;
         (void)snprintf(info->inner, sizeof info->inner, "raw");
         return got;
@@ -178,19 +184,17 @@ int archive_enter_disk(struct pipeline *p, struct dc_wrapped *disk, uint64_t ser
     return 0;
 }
 
-/* --- What a format needs besides the first bytes --- */
-
-/*
- * A range near the start is read together with everything before it, which is kept and delivered again later. For a range
- * farther away the source seeks there and back, if it can. That is also done if the image is only inspected.
- */
+/* --- Header data beyond the first bytes --- */
 
 bool image_head_can_go_back(const struct pipeline *p)
 {
     return !p->forward && p->source->info.seekable && dc_stage_can_seek(p->top);
 }
 
-/* Read from the start of the image up to end, and keep it. */
+/*
+ * Reads a header range without seeking, by buffering the image up to `end` for later replay.
+ * Used for ranges near the start, unless the source is local or only being probed and can seek.
+ */
 static enum dc_pull read_on(struct pipeline *p, uint64_t end, const uint8_t **ret,
                             size_t *ret_len, struct dc_err *err)
 {
@@ -294,8 +298,8 @@ enum dc_pull image_head_complete(struct pipeline *p, uint64_t file_bytes, struct
 
 /* --- The stages of a reader --- */
 
-enum { HEAD_BYTES = DC_IMAGE_HEAD_BYTES }; /* the largest head that is looked at */
-enum { UNPACK_MAX = 2 }; /* what is packed more often is a mistake or an attack */
+enum { HEAD_BYTES = DC_IMAGE_HEAD_BYTES }; /* Bytes examined for format detection. */
+enum { UNPACK_MAX = 2 }; /* More layers of compression indicate a mistake or an attack. */
 
 static int take_compression(struct pipeline *p, const char *name, struct dc_err *err)
 {
@@ -358,7 +362,7 @@ int pipeline_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     if (pipeline_open_part(loop, spec, &first, waker, NULL, &p, err) != 0)
         return -1;
     p.extents.options = first;
-    p.extents.options.validator = NULL; /* the caller's */
+    p.extents.options.validator = NULL; /* The caller owns this string. */
     (void)snprintf(p.extents.expected, sizeof p.extents.expected, "%s",
                    of_extents ? options->validator : "");
     if (dc_source_copy_make(spec, &p.extents.spec, err) != 0) {
@@ -381,7 +385,7 @@ int pipeline_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     return 0;
 }
 
-/* Another decoder on top, and a look at what comes out of it. */
+/* Appends a decoder, and a peek stage to inspect its output. */
 static int add_decoder(struct pipeline *p, const struct dc_codec *codec, struct dc_err *err)
 {
     const struct dc_decode_options options = pipeline_decode_options(p, p->unpacks);
@@ -409,7 +413,7 @@ static uint64_t image_file_bytes(const struct pipeline *p)
     return bytes > 0 ? bytes : UINT64_MAX;
 }
 
-/* What the header of an image says, and whether we read such. */
+/* Parses the image header. Fails if the image is invalid or unsupported. */
 static int head_parse(struct pipeline *p, const struct dc_image_format *format,
                       const void *head, size_t len, struct dc_err *err)
 {
@@ -422,14 +426,19 @@ static int head_parse(struct pipeline *p, const struct dc_image_format *format,
     return rc;
 }
 
-/* What looks raw may be of a format that only its end tells: that is read next. */
+/*
+ * Arranges to check the end of an apparently raw image, since some formats have only a footer.
+ */
 static void look_at_end(struct pipeline *p)
 {
     uint64_t bytes = image_file_bytes(p);
 
     p->raw_by_guess = true;
     p->end_open = bytes == UINT64_MAX || !image_head_can_go_back(p);
-    /* A volume as large as the disk is enough; raw images have no such length. */
+    /*
+     * A whole number of MiB plus one sector suggests a VHD footer, which needs no room in the
+     * volume.
+     */
     if (p->end_open && bytes % DC_MIB == DC_IMAGE_TAIL_BYTES && bytes > DC_MIB)
         p->source->info.virtual_bytes = bytes - DC_IMAGE_TAIL_BYTES;
     if (p->end_open)
@@ -471,7 +480,10 @@ static int image_check(struct pipeline *p, const struct dc_source_info *layer, c
     return dc_format_check(layer, head, len, err);
 }
 
-/* Only the magic of the stated compression is looked at: what is in it may look like anything. */
+/*
+ * Checks only that the source has the stated compression. The content is treated as raw,
+ * whatever it looks like.
+ */
 static int stated_check(struct pipeline *p, const void *head, size_t len,
                         const struct dc_codec **ret, struct dc_err *err)
 {
@@ -499,7 +511,10 @@ static int stated_check(struct pipeline *p, const void *head, size_t len,
     return 0;
 }
 
-/* What stands in the outermost layer is what the source is. */
+/*
+ * Identifies one layer, and sets `*ret` to its codec if it is compressed. The outermost layer
+ * is reported as the source's format.
+ */
 static int layer_check(struct pipeline *p, const void *head, size_t len,
                        const struct dc_codec **ret, struct dc_err *err)
 {
@@ -536,7 +551,7 @@ static int layer_check(struct pipeline *p, const void *head, size_t len,
     return -1;
 }
 
-/* The head of an image that has asked for more than its first bytes. */
+/* Finishes parsing a header that extends beyond the first bytes. */
 static enum dc_pull head_complete(struct pipeline *p, struct dc_err *err)
 {
     struct dc_source_info *info = &p->source->info;
@@ -544,7 +559,7 @@ static enum dc_pull head_complete(struct pipeline *p, struct dc_err *err)
 
     if (p->head.virtual_bytes > 0)
         info->virtual_bytes = p->head.virtual_bytes;
-    if (got == DC_PULL_SPAN && p->head.format) /* which the end may have told */
+    if (got == DC_PULL_SPAN && p->head.format) /* A footer may have revealed the format. */
         (void)snprintf(p->unpacks == 0 && !p->disk ? info->format : info->inner,
                        sizeof info->format, "%s", p->head.format->name);
     if (got == DC_PULL_SPAN && p->want == PIPELINE_NAMED && p->head.format != p->named) {
@@ -611,7 +626,10 @@ enum dc_pull pipeline_head(struct pipeline *p, struct dc_source_info *ret_info,
     }
     if (begins && p->disk && dc_wrapper_release(p->wrapper, &p->top, err) != 0)
         return DC_PULL_FAIL;
-    /* Pieces of other formats lack a header or an end. */
+    /*
+     * Only the name can reveal one piece of a split raw image. Pieces of other formats fail for
+     * lack of a header or an end.
+     */
     if (p->raw_by_guess && !p->head.format && !p->disk &&
         dc_wrapper_check_name(p->name, pipeline_file_bytes(p), err) != 0)
         return DC_PULL_FAIL;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fill/pipeline.h - the stages of one reader. The first bytes of the source decide which ones are needed.
+ * fill/pipeline.h - the stages of one reader. The first bytes of the source decide which ones
+ * are needed.
  */
 #pragma once
 #include "base/text/buf.h"
@@ -11,86 +12,115 @@
 #include "source/source.h"
 #include "wrapper/wrapper.h"
 
-/* Default: xz -9 needs 65 MiB, zstd --ultra -22 and --long=27 need 129 MiB. */
+/*
+ * Default limit for a decoder's window. xz -9 needs 65 MiB, and zstd --ultra -22 or --long=27
+ * needs 129 MiB.
+ */
 #define PIPELINE_HISTORY (136ull << 20)
-/* How far into a stream an image may have its metadata. So much is kept, and delivered again. */
+/*
+ * A streamed image must have its metadata within this many bytes, which are buffered and
+ * replayed.
+ */
 #define PIPELINE_HEAD_MOST (8ull << 20)
 
 enum pipeline_want {
-    PIPELINE_IMAGE,   /* in any format that is recognised */
-    PIPELINE_RAW,     /* raw, but decompressed */
-    PIPELINE_AS_IS,   /* raw, and not even decompressed */
-    PIPELINE_NAMED,   /* only in the format `named` */
-    PIPELINE_ARCHIVE, /* a stream for an archive's sink */
+    PIPELINE_IMAGE,   /* Detect the image format. */
+    PIPELINE_RAW,     /* Decompress, then treat as raw. */
+    PIPELINE_AS_IS,   /* Copy without decompressing. */
+    PIPELINE_NAMED,   /* Require the format in `pipeline.named`. */
+    PIPELINE_ARCHIVE, /* An archive to unpack into a directory. */
 };
 
-/* For a VMDK image in several files: fill/descriptor.h. */
+/* State for a VMDK image in several files. See fill/descriptor.h. */
 struct pipeline_extents {
     enum {
         EXTENTS_NONE,
-        EXTENTS_READING_TEXT, /* of the descriptor */
-        EXTENTS_GUESSING,     /* an extent has come before it */
-        EXTENTS_SURVEYING,    /* the files beside it */
+        EXTENTS_READING_TEXT, /* Reading the descriptor. */
+        EXTENTS_GUESSING,     /* An extent arrived before the descriptor. */
+        EXTENTS_SURVEYING,    /* Probing the extent files. */
         EXTENTS_READY,
     } step;
-    struct dc_source_copy spec; /* of the source, to open the files beside it */
+    struct dc_source_copy spec; /* The descriptor's source, used to locate the extent files. */
     struct dc_source_options options;
-    char expected[256]; /* validator of all files that the source must have; "": none */
+    char expected[256]; /* Required validator of the whole set of files, or "". */
     struct dc_buf text;
-    char descriptor_digest[DC_DIGEST_TEXT]; /* beside it, if a digest is wanted; else "" */
-    /* NULL: not known. May be set before the first pipeline_head(), to what an earlier pass has found in an archive. */
+    /* Digest of a descriptor outside an archive, or "" if none was computed. */
+    char descriptor_digest[DC_DIGEST_TEXT];
+    /*
+     * NULL until known. A layout from an earlier pass over an archive may be set before the
+     * first pipeline_head().
+     */
     struct dc_vmdk_layout *layout;
-    struct dc_stage *stage; /* that reads them out of an archive; NULL: they are in none */
+    struct dc_stage *stage; /* The stage that reads extents from an archive, or NULL. */
 };
 
 struct pipeline {
-    struct dc_source *source; /* all NULL until opened                                   */
-    struct dc_stage *digest;  /* of the bytes as served; NULL: none wanted               */
-    struct dc_stage *peek;    /* keeps the first bytes of the current layer */
-    struct dc_stage *top;     /* last stage: pulled from, and closes all others */
-    unsigned unpacks;         /* decoders so far                                         */
-    uint64_t unpack_bytes;    /* memory for them; to be set before the first
-                                 pipeline_head()                                         */
-    uint64_t
-        history_bytes; /* as in dc_decode_options; to be set with unpack_bytes            */
-    uint64_t parallel_bytes; /* the same                                                     */
-    struct dc_memory_account *memory; /* of the spec */
-    enum pipeline_want want; /* to be set before the first pipeline_head() as well           */
-    const struct dc_image_format *named; /* NAMED: this one                                */
-    bool
-        stated; /* the spec has a compression: raw bytes, in `codec` unless that is NULL; no `want` counts */
+    struct dc_source *source; /* NULL until opened, like the stages below. */
+    struct dc_stage *digest;  /* Hashes the bytes as served. NULL if no digest is needed. */
+    struct dc_stage *peek;    /* Holds the first bytes of the current layer. */
+    struct dc_stage *top;     /* The last stage. Closing it closes all others. */
+    unsigned unpacks;         /* Number of decoders added so far. */
+    /* Memory limit for the decoders. Set before the first pipeline_head(). */
+    uint64_t unpack_bytes;
+    uint64_t history_bytes;  /* See `dc_decode_options`. Set together with `unpack_bytes`. */
+    uint64_t parallel_bytes; /* See `dc_decode_options`. */
+    struct dc_memory_account *memory;    /* From the source spec. */
+    enum pipeline_want want;             /* Set before the first pipeline_head(). */
+    const struct dc_image_format *named; /* The format required by PIPELINE_NAMED. */
+    /*
+     * The spec states the compression (`codec`, or NULL for none), so the content is raw and
+     * `want` is ignored.
+     */
+    bool stated;
     const struct dc_codec *codec;
-    struct dc_image_head head; /* of the innermost layer; its format is NULL: none */
-    bool forward;              /* do not seek back, even if the source can */
-    bool local;                /* a local file: seeking costs nothing */
-    bool raw_by_guess;       /* taken for raw for want of a magic: its end may tell otherwise */
-    bool end_open;           /* a raw image, unless a footer comes that makes it a fixed VHD */
-    struct dc_stage *footer; /* looks at the end; NULL: not needed */
-    uint64_t
-        served; /* of a further reader: bytes of the source, which it has not been told yet */
-    bool look;  /* only inspect the source; to be set before the first pipeline_head() */
-    /* For what the head needs besides the first bytes: fill/pipeline.c. */
-    uint64_t peeked; /* bytes that peek keeps; 0: the usual number */
-    uint8_t *aside;  /* range that is read out of order, aside_len bytes so far; NULL: none */
+    struct dc_image_head head; /* The parsed image header. Its `format` is NULL for raw data. */
+    bool forward;              /* Never seek back, even if the source can. */
+    bool local;                /* The source is a local file, so seeks are free. */
+    /*
+     * Assumed to be raw because no magic number matched. A trailer may still reveal another
+     * format.
+     */
+    bool raw_by_guess;
+    /* The end could not be checked in advance, so a footer may still make this a fixed VHD. */
+    bool end_open;
+    struct dc_stage *footer; /* The stage that checks for a footer, or NULL. */
+    /* Source size known from the first reader, for use before this one gets a response. */
+    uint64_t served;
+    bool look; /* Only inspect the source. Set before the first pipeline_head(). */
+    /* State for reading header data beyond the first bytes. */
+    uint64_t peeked; /* Bytes buffered by `peek`, or 0 for the default. */
+    /* Buffer for a header range reached by seeking, or NULL. `aside_len` bytes are filled. */
+    uint8_t *aside;
     size_t aside_len;
-    bool moved; /* the source has to seek back */
-    /* For a tar, OVA or zip with a disk: fill/pipeline.c. */
-    const char *wanted;       /* which disk of a tar or zip: see dc_source_spec; borrowed    */
-    struct dc_stage *wrapper; /* stage that reads the archive; NULL: the source is none */
-    bool wrapper_seeks;       /* it reads the archive by range, up to its end */
-    struct dc_wrapped *disk;  /* the disk in the archive, once it is found */
-    unsigned disk_unpacks;    /* decoders between the source and the archive */
-    struct dc_stage *sum; /* compares the archive's checksum of the disk; NULL: there is none */
+    bool moved; /* The source must be rewound after the header is read. */
+    /* State for a disk inside a tar, OVA or zip. */
+    const char *wanted; /* Name of the disk to extract, borrowed from `dc_source_spec`. */
+    /* The stage that reads the archive, or NULL if there is no archive. */
+    struct dc_stage *wrapper;
+    bool wrapper_seeks;      /* The archive is read with random access. */
+    struct dc_wrapped *disk; /* The disk in the archive, once found. */
+    unsigned disk_unpacks;   /* Number of decoders between the source and the archive. */
+    /* The stage that verifies the archive's checksum of the disk, or NULL. */
+    struct dc_stage *sum;
     enum { SUM_UNDECIDED, SUM_READING, SUM_IN_PASSING, SUM_SETTLED } sum_state;
-    bool sum_first; /* never in passing; to be set before the first pipeline_head() */
-    char name
-        [256]; /* the end of the source's path, for what it says of pieces; "": it has none */
+    /*
+     * Verify the archive's checksum in a separate pass. Set before the first pipeline_head().
+     */
+    bool sum_first;
+    /*
+     * The end of the source's path, or "". Used to recognize split files and the .vhd
+     * extension.
+     */
+    char name[256];
     struct pipeline_extents extents;
     struct dc_loop *loop;
     struct dc_waker waker;
 };
 
-/* For a decoder that has so many below it. Most sources are packed once: the outer one gets two thirds of the memory. */
+/*
+ * Returns the options for a decoder with `below` other decoders upstream. Most sources are
+ * compressed only once, so the first decoder gets two thirds of the memory.
+ */
 static inline struct dc_decode_options pipeline_decode_options(const struct pipeline *p,
                                                                unsigned below)
 {
@@ -103,81 +133,108 @@ static inline struct dc_decode_options pipeline_decode_options(const struct pipe
                                       .waker = p->waker};
 }
 
-/* Whether a checksum needs the source up to its end. That of an encrypted one is computed by the source. */
+/*
+ * Returns true if the source must be read to its end for a checksum. An encrypted source
+ * computes its own.
+ */
 static inline bool pipeline_reads_all(const struct pipeline *p)
 {
     return p->digest || p->extents.spec.spec.key;
 }
 
 /*
- * source -> [digest] -> peek. algorithm: of the digest; NULL: none. *ret is zeros, or what
- * pipeline_close_above_source() has left, and then that source is used.
+ * Opens source -> [digest] -> peek. `algorithm` selects the digest, or is NULL for none. `*ret`
+ * must be zeroed, or be left over from pipeline_close_above_source(), in which case its source
+ * is reused.
  */
 int pipeline_open(struct dc_loop *loop, const struct dc_source_spec *spec,
                   const struct dc_source_options *options, struct dc_waker waker,
                   const char *algorithm, struct pipeline *ret, struct dc_err *err);
 /*
- * For further readers of a known source: no inspection, pipeline_build() comes next. beside: the extents that it
- * describes, which are read in its place; NULL: it is no descriptor.
+ * Opens only the source, for an additional reader that needs no format detection. Call
+ * pipeline_build() next. If `beside` is not NULL, the source is a VMDK descriptor and those
+ * extents are read instead.
  */
 int pipeline_open_part(struct dc_loop *loop, const struct dc_source_spec *spec,
                        const struct dc_source_options *options, struct dc_waker waker,
                        struct dc_vmdk_layout *beside, struct pipeline *ret, struct dc_err *err);
 /*
- * Inspect the first bytes, and add decoders while the content is compressed, twice at most. ret_info
- * describes the outermost layer. SPAN: the source can be read, and *ret_info is set. FAIL: *err says
- * why; with DC_UNSUPPORTED, *ret_info is set, too.
+ * Detects the format from the first bytes, adding up to two decoders for compressed content.
+ * `*ret_info` describes the outermost layer. It is set on success (DC_PULL_SPAN), and also on
+ * failure with DC_UNSUPPORTED.
  */
 enum dc_pull pipeline_head(struct pipeline *p, struct dc_source_info *ret_info,
                            struct dc_err *err);
-/* ... -> raw -> zero detection: spans that are whole blocks, but the last. */
+/*
+ * Appends the raw format and zero detection stages. All spans but the last consist of whole
+ * blocks.
+ */
 int pipeline_build(struct pipeline *p, size_t block_bytes, size_t granule, struct dc_err *err);
-/* ... -> an image with tables -> zero detection. map is borrowed until close. */
+/*
+ * Appends the stages that read an image by its cluster map and detect zeros. `map` must outlive
+ * the pipeline.
+ */
 int pipeline_build_image(struct pipeline *p, const struct dc_image_map *map,
                          const struct dc_image_read_options *options, size_t block_bytes,
                          size_t granule, struct dc_err *err);
-/* The same for an image that is read from start to end. */
+/* Like pipeline_build_image(), for an image that can only be read sequentially. */
 int pipeline_build_image_stream(struct pipeline *p,
                                 const struct dc_image_stream_options *options,
                                 size_t block_bytes, size_t granule, struct dc_err *err);
 void pipeline_close(struct pipeline *p);
-/* Its source must hold no buffers. */
+/* Closes every stage but the source, which must not hold any borrowed buffers. */
 void pipeline_close_above_source(struct pipeline *p);
 
-/* --- A source that is a tar, OVA or zip: its disk is read as if it were served alone --- */
+/* --- Extracting a disk from a tar, OVA or zip --- */
 
-/* Size of the image file: of the disk in an archive, or of the source if it is not compressed. 0: not known. */
+/* Returns the size of the image file, which may be a member of an archive, or 0 if unknown. */
 uint64_t pipeline_file_bytes(const struct pipeline *p);
 
-/* Whether to take a disk out of this layer. Only once: archives in archives are refused. */
+/*
+ * Returns true if a disk should be extracted from a layer of this format. Nested archives are
+ * not opened.
+ */
 bool archive_has_disk(const struct pipeline *p, const char *format);
-/* Start to look for the disk. p->top becomes a stage that delivers it. */
+/* Starts searching the archive. `p->top` becomes the stage that will deliver the disk. */
 int archive_begin(struct pipeline *p, const char *format, bool xva, struct dc_err *err);
 bool archive_is_searched(const struct pipeline *p);
-/* Continue; call it again after WAIT. SPAN: p->peek has the first bytes of the disk, or no disk is being looked for. */
+/*
+ * Continues the search. Call again after DC_PULL_WAIT. Returns DC_PULL_SPAN once the disk is
+ * found, or if no search is in progress.
+ */
 enum dc_pull archive_find_disk(struct pipeline *p, struct dc_err *err);
-/* The method of a zip that the next decoder has to undo; NULL: the first bytes tell. */
+/*
+ * Returns the zip compression method that still has to be decoded, or NULL to detect
+ * compression from the content.
+ */
 const char *archive_find_codec(const struct pipeline *p);
-/* Put the stage on top that compares the archive's checksum of the disk, if there is one and it is of these bytes. */
+/*
+ * Adds the stage that verifies the archive's checksum of the disk, if there is one and it
+ * applies to the current layer.
+ */
 int archive_add_sum(struct pipeline *p, struct dc_err *err);
 /*
- * After the head. That stage needs all bytes in order: either the disk is read only so, or it is read once more, here,
- * before anything is written. Call it again after WAIT.
+ * Call once the header is parsed. The archive's checksum needs all bytes in order, so this
+ * either selects sequential reading or makes a separate pass before anything is written. Call
+ * again after DC_PULL_WAIT.
  */
 enum dc_pull archive_compare_sum(struct pipeline *p, struct dc_err *err);
-/* For another reader: read a disk that was found before. disk NULL: the source is no archive. served: size of the
- * archive if it can be read by range, else 0. */
+/*
+ * Opens a disk that another reader has already found. Does nothing if `disk` is NULL. `served`
+ * is the archive's size if it is seekable, otherwise 0.
+ */
 int archive_enter_disk(struct pipeline *p, struct dc_wrapped *disk, uint64_t served,
                        struct dc_err *err);
 
-/* --- Reads what a format needs besides the first bytes, such as VHDX metadata --- */
+/* --- Header data beyond the first bytes, such as VHDX metadata --- */
 
-/* Whether the source can seek back to what was read. */
+/* Returns true if the pipeline can seek backwards. */
 bool image_head_can_go_back(const struct pipeline *p);
 /*
- * Read the range p->head.more, as often as the format asks for one. SPAN: p->head is complete, and p->top delivers the
- * image from its start again. Call it again after WAIT.
+ * Reads each range that the format requests in `p->head.more`. Call again after DC_PULL_WAIT.
+ * On DC_PULL_SPAN, the header is complete and, except in a probe, `p->top` is back at the start
+ * of the image.
  */
 enum dc_pull image_head_complete(struct pipeline *p, uint64_t file_bytes, struct dc_err *err);
-/* Free the buffer of an incomplete head. */
+/* Frees the buffer of a partly read header range. */
 void image_head_drop(struct pipeline *p);

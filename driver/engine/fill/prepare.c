@@ -2,9 +2,9 @@
 /*
  * fill/prepare.c - the steps before the first write.
  *
- *   read head      what the source is
- *   open target    its size is compared with the image's
- *   read tables    of an image that can be read by range
+ *   read head      detect the source's format
+ *   open target    check that the image fits
+ *   read tables    load the allocation tables of a seekable image
  */
 #include <string.h>
 
@@ -15,7 +15,10 @@
 #include "fill/steps.h"
 #include "location/kinds.h"
 
-/* It would prove nothing of the disk, and is not found wrong only after all of that has come. */
+/*
+ * Fails early if the user gave the checksum of the VMDK descriptor, which verifies none of the
+ * disk's data.
+ */
 static int check_descriptor_sum(struct dc_fill *f)
 {
     const char *sum = f->source.readers[0].pipe.extents.descriptor_digest;
@@ -41,11 +44,14 @@ enum fill_state fill_read_head(struct dc_fill *f)
     return FILL_ABORT;
 }
 
-/* What is known of the image before it is read. */
+/* Records the image's size and version, and chooses the order in which to read it. */
 static void describe_image(struct dc_fill *f)
 {
     const struct pipeline *p = &f->source.readers[0].pipe;
-    /* An upload goes on from a byte, and never back: it has no tables that could be read first. */
+    /*
+     * An upload can resume at an offset but cannot seek back, so its tables cannot be read
+     * first.
+     */
     bool goes_back =
         !dc_source_has(&f->request.spec.source, DC_TRAIT_UPLOAD) || !p->head.format;
     bool seeks = dc_stage_can_seek(p->top) && f->source.info.seekable && goes_back &&
@@ -58,13 +64,13 @@ static void describe_image(struct dc_fill *f)
     f->tables.head = p->head;
     f->source.raw_by_guess = p->raw_by_guess;
     f->source.unpack_bytes = p->unpack_bytes;
-    if (!f->source.disk) /* this may come again, while the target is busy */
+    if (!f->source.disk) /* This function is repeated while the target is busy. */
         f->source.disk = dc_wrapped_ref(p->disk);
     if (!f->source.beside && !p->extents.stage)
         f->source.beside = dc_vmdk_layout_ref(p->extents.step ? p->extents.layout : NULL);
     f->image.state = sized ? IMAGE_SIZED : IMAGE_UNSIZED;
     f->image.bytes = sized ? f->source.info.virtual_bytes : 0;
-    if (sized && p->end_open) /* it ends before a footer, if there is one */
+    if (sized && p->end_open) /* Reduced later if a VHD footer is found. */
         f->image.bytes = pipeline_file_bytes(p);
     if (p->head.format)
         f->ranges.order = seeks ? READ_IMAGE_TABLES : READ_IMAGE_STREAM;
@@ -81,7 +87,7 @@ static int format_open(struct dc_fill *f)
     if (f->ranges.order == READ_IMAGE_STREAM)
         return image_read_stream(f, c, &f->err);
     if (f->out.sink->stream)
-        return 0; /* an archive's sink reads the bytes as they are */
+        return 0; /* The archive sink takes the bytes unchanged. */
     return pipeline_build(&c->pipe, f->out.options.slot_bytes, f->out.target.zero_granule,
                           &f->err);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fill/probe.c - what a source is, from its first bytes and nothing more. */
+/* fill/probe.c - determines a source's format and size without reading all of it. */
 #include "fill/probe.h"
 
 #include <assert.h>
@@ -19,22 +19,29 @@
 #include "location/specs.h"
 #include "net/loop.h"
 
-/* --- Whether the file of an image goes on to all that its tables name --- */
+/* --- Detecting truncated images from their tables --- */
 
 /* Zero-initialise. */
 struct probe_tables {
     struct dc_image_load *load;
-    uint64_t bytes, last_off; /* of the tables so far, and of the one that was counted last */
+    /* Table bytes counted so far, and offset of the last table counted. */
+    uint64_t bytes, last_off;
     uint64_t most;
 };
 
-/* A qcow2 image has 64 KiB of tables for 512 MiB, each of which is a request. */
+/*
+ * Limits on the table bytes checked. A typical qcow2 image has one 64 KiB table per 512 MiB,
+ * and each costs a request.
+ */
 #define REMOTE_BYTES DC_MIB
 #define LOCAL_BYTES  (64 * DC_MIB)
-#define MAP_BYTES    (64 * DC_KIB) /* nobody reads the map */
+#define MAP_BYTES    (64 * DC_KIB) /* Kept small, since the map is discarded. */
 #define BLOCK_BYTES  65536
 
-/* Fails once enough has been read. A table is asked about more than once. */
+/*
+ * Fails with DC_EXHAUSTED once enough tables have been read. May be called repeatedly for the
+ * same table.
+ */
 static int count_table(void *arg, uint64_t off, uint64_t len, struct dc_err *err)
 {
     struct probe_tables *t = arg;
@@ -47,8 +54,8 @@ static int count_table(void *arg, uint64_t off, uint64_t len, struct dc_err *err
 }
 
 /*
- * Read the first tables of p->head's image, if the source can seek and its length is known. SPAN: nothing is wrong
- * as far as they tell. Call it again after WAIT.
+ * Validates the image's first tables, if the source is seekable and its size is known. Returns
+ * DC_PULL_SPAN if no problem was found. Call again after DC_PULL_WAIT.
  */
 static enum dc_pull probe_tables_check(struct probe_tables *t, struct pipeline *p,
                                        uint64_t file_bytes, struct dc_err *err)
@@ -80,10 +87,10 @@ static void probe_tables_done(struct probe_tables *t)
 
 /* --- The probe --- */
 
-#define HEAD_BYTES \
-    (384 * DC_KIB) /* shows what is inside compressed data, and the first tables of a qcow2 */
-#define STALL_TIMEOUT_S 120           /* a probe has no retries that would wait longer */
-#define UNPACK_BYTES    (45 * DC_MIB) /* as a fill has by default */
+/* Enough to identify compressed content and to cover the first tables of a qcow2 image. */
+#define HEAD_BYTES      (384 * DC_KIB)
+#define STALL_TIMEOUT_S 120           /* Long, because a probe does not retry. */
+#define UNPACK_BYTES    (45 * DC_MIB) /* About the same as a fill's default. */
 
 struct dc_probe {
     struct dc_loop *loop;
@@ -91,13 +98,13 @@ struct dc_probe {
     struct dc_loop_timer kick;
     struct pipeline pipe;
     struct dc_source_info info;
-    bool has_head; /* info is complete */
+    bool has_head; /* `info` is complete. */
     struct probe_tables tables;
-    struct dc_files_probe *files; /* in place of pipe, for a tree of files */
+    struct dc_files_probe *files; /* Used instead of `pipe` for a directory tree. */
     struct dc_source_copy spec;
     enum dc_range_policy ranges;
     enum dc_range_outcome range_outcome;
-    char *version; /* the caller's; NULL: it is not asked for */
+    char *version; /* The caller's buffer for the version, or NULL. */
     struct dc_err err;
 };
 
@@ -121,7 +128,7 @@ static void probe_end(struct dc_probe *p)
     ev.done(ev.arg, &info, &err);
 }
 
-/* False: it goes on when there is more. */
+/* Advances the probe. Returns false if it must wait for more data. */
 static bool inspect(struct dc_probe *p)
 {
     if (p->files)
@@ -142,7 +149,10 @@ void dc_probe_ask_version(struct dc_probe *p, char ret[DC_SOURCE_VERSION_SIZE])
         dc_files_probe_prove_access(p->files);
 }
 
-/* Without a validator no fill can be held to that version. */
+/*
+ * Writes the version to the caller's buffer. Requires a validator, without which a fill could
+ * not insist on that version.
+ */
 static void tell_version(const struct dc_probe *p)
 {
     const struct dc_source *source = p->pipe.source;
@@ -186,7 +196,10 @@ static int open_source(struct dc_probe *p, enum dc_range_policy ranges)
     return 0;
 }
 
-/* After a failed range. Tables are only checked in advance, but the head needs a plain GET. */
+/*
+ * Restarts the probe with a plain GET after a range request failed, and returns true if it did.
+ * A failure during the optional table check is ignored instead.
+ */
 static bool retry_without_ranges(struct dc_probe *p)
 {
     const bool is_unreachable = p->pipe.source && !p->pipe.source->known &&
@@ -216,10 +229,12 @@ static void probe_run(struct dc_loop_timer *t)
     if ((p->err.kind == DC_OK && !inspect(p)) || retry_without_ranges(p))
         return;
     bool cut = p->pipe.unpacks > 0 || (p->pipe.wrapper && !p->pipe.wrapper_seeks);
+    /* The probe reads so little that it may not get one complete block. */
     if (p->err.kind == DC_CORRUPT && cut)
-        dc_err_clear(&p->err); /* so little of it may hold no whole block to unpack */
+        dc_err_clear(&p->err);
+    /* A later fill may be redirected to a mirror with a different ETag. */
     if (p->pipe.source && p->pipe.source->mirror)
-        p->info.validator[0] = '\0'; /* who comes later is sent elsewhere */
+        p->info.validator[0] = '\0';
     tell_version(p);
     probe_end(p);
 }

@@ -1,22 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fill/read_ranges.c - which range of the image is read next.
+ * fill/read_ranges.c - chooses the next range of the image to read.
  *
- * An image of which any range can be read is read from its start, without what an earlier run has
- * left.
+ * A seekable raw image is read in order, skipping the ranges that an earlier run has written.
  */
 #include "fill/readers.h"
 
 #include "base/num.h"
 #include "fill/state.h"
 
-/* Where a range ends at the latest, for an image whose end is known. */
+/* Returns the image's size, or OPEN_END if it is unknown. */
 static uint64_t image_end(const struct dc_fill *f)
 {
     return f->image.state >= IMAGE_SIZED ? f->image.bytes : OPEN_END;
 }
 
-/* The next range that is not read yet, and that no earlier run has left. */
+/*
+ * Claims the next range that neither this run nor an earlier one has copied. Returns false if
+ * there is none.
+ */
 static bool take_missing_range(struct dc_fill *f, uint64_t *ret_from, uint64_t *ret_end)
 {
     uint64_t end = image_end(f), off = f->ranges.cursor, len = 0;
@@ -26,7 +28,7 @@ static bool take_missing_range(struct dc_fill *f, uint64_t *ret_from, uint64_t *
     if (f->checkpoint.written.n == 0) {
         len = end - off;
     } else if (!written_gap(&f->checkpoint.written, f->ranges.cursor, &off, &len)) {
-        /* Behind what the map can tell of, everything is missing. */
+        /* Everything beyond the end of the map counts as unwritten. */
         off = DC_MAX(f->ranges.cursor, f->checkpoint.written.size);
         len = end > off ? end - off : 0;
     } else if (off + len == f->checkpoint.written.size) {
@@ -41,7 +43,10 @@ static bool take_missing_range(struct dc_fill *f, uint64_t *ret_from, uint64_t *
     return true;
 }
 
-/* A source that is not read any more would only time out. */
+/*
+ * Marks the reader as finished and closes it if possible, since an idle connection would only
+ * time out.
+ */
 static void reader_over(struct dc_fill *f, struct reader *c)
 {
     c->over = true;
@@ -52,7 +57,8 @@ static void reader_over(struct dc_fill *f, struct reader *c)
 static int read_range(struct dc_fill *f, struct reader *c, uint64_t from, uint64_t end,
                       struct dc_err *err)
 {
-    bool there = c->pos == from && c->end == OPEN_END; /* it reads on, and is cut at the end */
+    /* No seek is needed if the stream is already there. take_range() stops it at `end`. */
+    bool there = c->pos == from && c->end == OPEN_END;
 
     if (!there && dc_stage_seek(c->pipe.top, from, end - from, err) != 0)
         return -1;
@@ -74,8 +80,9 @@ int reader_next(struct dc_fill *f, struct reader *c, struct dc_err *err)
 }
 
 /*
- * May the source go on under another ETag? What is compared or checked then is what this reader
- * reads: together with bytes of another one, or of an earlier run, it might make a mixture.
+ * Decides what to do if the ETag changes during the download. The checks that make continuing
+ * safe cover only this reader's data, so data from another reader or an earlier run could be
+ * from a different version.
  */
 static enum dc_other_tag judge_other_tags(const struct dc_fill *f, const struct reader *c)
 {
@@ -86,7 +93,7 @@ static enum dc_other_tag judge_other_tags(const struct dc_fill *f, const struct 
         resumed |= t->checkpoint.resumed > 0;
     if (f->tables.map || resumed)
         return DC_OTHER_TAG_REFUSED;
-    /* Comparing costs a hash of all bytes, so it is for fills that cannot start over. */
+    /* Comparing requires hashing all data, so use it only for fills that cannot start over. */
     if (f->source.range_policy != DC_RANGES_TESTED ||
         f->request.spec.target == DC_TARGET_DIRECTORY)
         return DC_OTHER_TAG_COMPARED;
@@ -95,7 +102,7 @@ static enum dc_other_tag judge_other_tags(const struct dc_fill *f, const struct 
 
 int readers_begin(struct dc_fill *f, struct dc_err *err)
 {
-    /* The next window of an image goes to the reader that has read its tables. */
+    /* The reader that loaded the tables also reads the image data. */
     unsigned first = f->source.readers[0].aside ? 1 : 0;
     struct reader *c = &f->source.readers[first];
 

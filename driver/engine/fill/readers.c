@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fill/readers.c - the source of a fill: its memory, and its readers as they open and close. */
+/* fill/readers.c - divides a fill's memory budget, and opens and closes its readers. */
 #include "fill/readers.h"
 
 #include <string.h>
@@ -28,17 +28,28 @@ struct dc_waker fill_waker(struct dc_fill *f)
 
 /* --- The source --- */
 
-#define MEMORY_DEFAULT  (64 * DC_MIB)
-#define BLOCK_MOST      (256 * DC_KIB) /* larger ones gain nothing, and cost cache */
+#define MEMORY_DEFAULT (64 * DC_MIB)
+/* Larger buffers are no faster and use more CPU cache. */
+#define BLOCK_MOST      (256 * DC_KIB)
 #define PART_LEAST      (64 * DC_KIB)
-#define WINDOW_MOST     (512 * DC_MIB) /* enough for several GB/s from another region */
-#define HEAD_CACHE_MOST (5 * DC_MIB)   /* VHDX has its tables in the first 4 MiB */
+#define WINDOW_MOST     (512 * DC_MIB) /* Enough for several GB/s from another cloud region. */
+#define HEAD_CACHE_MOST (5 * DC_MIB)   /* VHDX has its tables in the first 4 MiB. */
 enum {
-    WINDOW_PARTS = 20, /* more would be shorter, and each costs a request */
-    CARRIED = 8,       /* what raw, zeros and sources carry, beside the blocks at the sink */
-    /* An upload comes as one stream, and many wait or come at once: 4 MiB keep a disk busy. */
+    /*
+     * Maximum parallel ranges that the reorder buffer is divided into. More would mean smaller
+     * requests.
+     */
+    WINDOW_PARTS = 20,
+    /*
+     * Blocks buffered by the source, raw and zero detection stages, in addition to the sink's.
+     */
+    CARRIED = 8,
+    /* Uploads get fewer buffers, because many may be open at once. 4 MiB keeps a disk busy. */
     UPLOAD_SLOTS = 16,
-    SOURCE_KEEPS = 6, /* buffers that a source receives into: two work, six ride out a pause */
+    /*
+     * Sink buffers that a source may receive into. Two would work, but six absorb short pauses.
+     */
+    SOURCE_KEEPS = 6,
 };
 
 static bool cover_all(struct dc_memory_account *account, uint64_t bytes)
@@ -49,9 +60,10 @@ static bool cover_all(struct dc_memory_account *account, uint64_t bytes)
 }
 
 /*
- * The window for parts is half of the memory, as far as decoders and tables leave that much. A fill
- * that may take more memory for speed also lends it what xz would get. The account counts what
- * they all take, so a fill has one even where nobody sets a limit.
+ * Configures parallel range requests. Their reorder buffer gets up to half of the memory, if
+ * decoders and tables leave that much. With `fast_unpack`, it may also use the allowance for
+ * xz's window. The memory account tracks the total, so one is created even if there is no
+ * limit.
  */
 static void allow_parts(struct dc_fill *f, uint64_t total)
 {
@@ -73,15 +85,15 @@ static void allow_parts(struct dc_fill *f, uint64_t total)
                                  .width.connections = 1};
 }
 
-/* What decoders must be left with before buffers may take this many bytes. */
+/* Returns the minimum memory to leave for decoders when I/O buffers take `buffer_bytes`. */
 static uint64_t decoders_share(uint64_t buffer_bytes)
 {
     return buffer_bytes - buffer_bytes / 6;
 }
 
 /*
- * Returns what is left for decoders: whether there are any is known later. It never shrinks as the
- * total grows, so more memory cannot make an image fail.
+ * Sizes the buffers and returns the memory left for decoders, in case any are needed. The
+ * result never shrinks as the total grows, so more memory cannot make an image fail.
  */
 static uint64_t memory_divide(struct dc_fill *f)
 {
@@ -157,7 +169,6 @@ int fill_source_open(struct dc_fill *f, struct dc_err *err)
     return 0;
 }
 
-/* What a closed or sought pipeline kept is the sink's again. */
 void reader_return_buffers(struct dc_fill *f, struct reader *c)
 {
     for (unsigned i = 0; f->out.sink && i < c->n_kept; i++) {

@@ -10,101 +10,120 @@
 
 struct dc_fill;
 
-#define FILL_SLOTS  64    /* buffers in all: for requests in flight, and for stages to keep */
-#define BLOCK_LEAST 4096u /* bytes of a buffer, and of a write that files can share */
+#define FILL_SLOTS 64 /* Total buffers, for writes in flight and for stages to keep. */
+/* Minimum buffer size, and the write alignment that file targets need. */
+#define BLOCK_LEAST 4096u
 #define OPEN_END    UINT64_MAX
 
 /*
- * A pipeline, and the range of the image that it reads. A fill has one. It has a second one while
- * the first reads the file for a digest alone, as the image cannot be taken in the file's order.
+ * A reader is a pipeline and the image range that it reads. A fill normally has one. If the
+ * image cannot be read in file order, the first reader only computes the digest and a second
+ * one reads the data.
  */
 #define READERS_MOST 2
 struct reader {
-    struct pipeline pipe;          /* top NULL: not open, or closed                      */
-    bool over;                     /* there is nothing left to read                       */
-    bool aside;                    /* it is read for its digest alone                    */
-    uint64_t pos, end;             /* bytes of the image; OPEN_END: until the source ends */
-    uint64_t data_end;             /* of the last span that was not zeros */
-    uint64_t zero_off, zero_len;   /* zeros seen and not yet put; len 0: none            */
-    bool zero_closed;              /* they grow no more                                  */
-    uint64_t later_off, later_len; /* zeros that do not join on                        */
-    void *kept[FILL_SLOTS];        /* buffers that its stages keep                       */
+    struct pipeline pipe; /* `pipe.top` is NULL while closed. */
+    bool over;            /* Nothing is left to read. */
+    bool aside;           /* This reader only computes the digest. */
+    /* Image range left to read. `end` is OPEN_END to read until the source ends. */
+    uint64_t pos, end;
+    uint64_t data_end;           /* End offset of the last data span. */
+    uint64_t zero_off, zero_len; /* Pending run of zeros, not yet sent to the sink. */
+    bool zero_closed; /* The pending run of zeros cannot grow and must be written next. */
+    /* A second run of zeros that could not be merged with the first. */
+    uint64_t later_off, later_len;
+    void *kept[FILL_SLOTS]; /* Sink buffers currently held by the pipeline's stages. */
     unsigned n_kept;
 };
 
 /* The source of a fill, and its readers. */
 struct fill_source {
-    struct dc_http *http; /* NULL: no HTTP */
+    struct dc_http *http; /* NULL for sources that do not use the network. */
     struct dc_source_ahead ahead;
-    struct dc_memory_account own_account; /* in place of one that the spec lacks */
+    struct dc_memory_account own_account; /* Used if the spec provides no memory account. */
     struct dc_source_options options;
     struct dc_source_info info;
-    char validators[DC_VERSION_TEXT]; /* as in struct dc_source */
-    bool has_weak_version;            /* likewise */
-    struct dc_wrapped *disk; /* taken out of an archive; NULL: the source is none        */
-    struct dc_vmdk_layout
-        *beside; /* extents that the source describes; NULL: it is no descriptor */
-    /* Of a descriptor that came too late in an archive, for the second pass. Outlasts fill_source_close(). */
+    char validators[DC_VERSION_TEXT]; /* Copy of `dc_source.validators`. */
+    bool has_weak_version;            /* Copy of `dc_source.has_weak_version`. */
+    struct dc_wrapped *disk;          /* The disk within an archive, or NULL. */
+    /* The extent files if the source is a VMDK descriptor, otherwise NULL. */
+    struct dc_vmdk_layout *beside;
+    /*
+     * VMDK layout for a second pass over an archive whose descriptor came too late. Survives
+     * fill_source_close().
+     */
     struct dc_vmdk_layout *learnt;
-    /* Compares what two readers get. NULL: there is only one. */
+    /* Checks that both readers get the same data. NULL if there is only one. */
     struct dc_chunk_hashes *chunk_hashes;
     struct reader readers[READERS_MOST];
-    unsigned n_readers; /* that have ever been opened                             */
-    bool raw_by_guess;  /* see struct pipeline */
-    bool sum_first;     /* see struct pipeline */
-    /* These outlast fill_source_close(): see fill/start_over.c. */
+    unsigned n_readers; /* Includes readers that have been closed. */
+    bool raw_by_guess;  /* Copy of `pipeline.raw_by_guess`. */
+    bool sum_first;     /* Verify the archive's checksum in a separate pass. */
+    /* State for restarting the fill after fill_source_close(). See fill/start_over.c. */
     enum dc_range_policy range_policy;
     enum dc_range_outcome range_outcome;
-    struct dc_err range_err;               /* why ranges were given up */
-    bool is_rewound;                       /* the first reader's source is used again */
-    struct dc_memory_part buffers, tables; /* of the account of the spec */
-    uint64_t unpack_bytes;   /* memory for decoders and tables                         */
-    uint64_t pulled_closed;  /* by readers that are closed                             */
-    uint64_t pulled_aside;   /* for tables, before the source began as a stream        */
-    uint32_t retries_closed; /* of readers that are closed                             */
+    struct dc_err range_err; /* The error that made the fill stop using ranges. */
+    bool is_rewound;         /* The first reader's source has been rewound for reuse. */
+    struct dc_memory_part buffers, tables; /* Reservations in the spec's memory account. */
+    uint64_t unpack_bytes;                 /* Memory limit for decoders and tables. */
+    uint64_t pulled_closed;                /* Bytes pulled by readers that have been closed. */
+    uint64_t pulled_aside;   /* Bytes pulled before the current pass over the source began. */
+    uint32_t retries_closed; /* Retries by readers that have been closed. */
 };
 
-/* Shares of the memory; the source's first reader. DC_BAD_INPUT is for the caller of start. */
+/*
+ * Divides the memory budget and opens the first reader. A DC_BAD_INPUT error is returned
+ * directly to the caller of dc_fill_start().
+ */
 int fill_source_open(struct dc_fill *f, struct dc_err *err);
-/* Close all readers. What they have brought stays counted, but for the image that comes next. */
+/*
+ * Closes all readers. Their bytes still count as progress, but not towards the size check of
+ * the next pass.
+ */
 void fill_source_close(struct dc_fill *f);
-/* A source of its own for a reader: its range comes next. */
+/* Opens a separate source for an additional reader. The caller then sets its range. */
 int reader_open(struct dc_fill *f, struct reader *c, struct dc_err *err);
-/* Without the sink, when it is closed already. */
+/* Closes a reader, and returns its buffers if the sink is still open. */
 void reader_close(struct dc_fill *f, struct reader *c);
-/* Of the image's file, where that can be read by range; 0: not known. */
+/* Returns the size of a seekable image file, or 0 if unknown. */
 uint64_t source_file_bytes(const struct dc_fill *f);
-/* What a closed or sought pipeline kept is the sink's again. */
+/* Returns the pipeline's buffers to the sink. Call after a seek or close. */
 void reader_return_buffers(struct dc_fill *f, struct reader *c);
-/* It has gone on under another ETag: f->source.info.validator does not stand for all its bytes. */
+/*
+ * Returns true if the download continued under another ETag, so that `f->source.info.validator`
+ * does not cover all the data.
+ */
 bool source_has_moved(const struct dc_fill *f);
 bool readers_over(const struct dc_fill *f);
-/* Of all readers, those that are closed as well. */
+/* Counters summed over all readers, including closed ones. */
 struct reader_totals {
     uint64_t pulled;
-    uint64_t
-        held; /* received and not yet handed on: a slow source takes minutes to fill a buffer */
+    /*
+     * Bytes received but not yet delivered. They count as progress, because a slow source can
+     * take minutes to fill a buffer.
+     */
+    uint64_t held;
     uint32_t retries;
 };
 struct reader_totals readers_total(const struct dc_fill *f);
-/* What a reader waits for, when none brings anything; "": nothing. */
+/* Returns the reason if all active readers are waiting, otherwise "". */
 const char *readers_wait(const struct dc_fill *f);
 
 /* --- Which range of the image is read next --- */
 
 enum read_order {
-    READ_STREAM,       /* from the start to the end of the source                  */
-    READ_RANGES,       /* a raw image, without what is there                       */
-    READ_IMAGE_STREAM, /* from the start to the end of the image's file            */
-    READ_IMAGE_TABLES, /* its tables first, then its clusters */
+    READ_STREAM,       /* Raw data, read sequentially. */
+    READ_RANGES,       /* A seekable raw image, skipping ranges that are already written. */
+    READ_IMAGE_STREAM, /* An image format such as qcow2, read sequentially. */
+    READ_IMAGE_TABLES, /* An image format such as qcow2: tables first, then clusters. */
 };
 
 struct read_ranges {
     enum read_order order;
-    uint64_t cursor; /* READ_RANGES: bytes that the reader has been given */
+    uint64_t cursor; /* For READ_RANGES: end of the last range assigned to the reader. */
 };
 
 /* Give the reader its first range. */
 int readers_begin(struct dc_fill *f, struct dc_err *err);
-/* The range of this reader ends here: another one, or it is over. */
+/* Gives the reader its next range, or marks it as finished. */
 int reader_next(struct dc_fill *f, struct reader *c, struct dc_err *err);

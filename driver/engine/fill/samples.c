@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fill/samples.c - the first and the latest span always have a sample; the rest is thinned out.
+ * fill/samples.c - keeps sector hashes for the first write, the latest write and an evenly
+ * spaced selection in between.
  */
 #include "fill/samples.h"
 
@@ -24,7 +25,7 @@ static uint32_t hash_sector(const char *data)
 static void add_sample(struct samples *s, struct sample sample)
 {
     if (s->n > 1 && s->spans % (UINT64_C(1) << s->halvings) != 0)
-        s->n--; /* the last one was kept only for being the latest */
+        s->n--; /* Drop the previous sample, which was kept only because it was the latest. */
     if (s->n == SAMPLES_MAX) {
         s->n /= 2;
         s->halvings++;

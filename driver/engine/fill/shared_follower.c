@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fill/shared_follower.c - a fill that writes what another one reads.
+ * fill/shared_follower.c - a fill (follower) that writes data downloaded by another (leader).
  *
  *   join -> follow -> drain -> sync -> [verify] -> finish -> done
  *
- * It has a target, a sink, a journal and an end of its own; from the leader it has the bytes, its
- * knowledge of the image and the digest. Killed, it goes on from its journal, as a leader or as a
- * follower; a leader that has much less than one that joins follows that.
+ * A follower has its own target, sink, journal and result. The leader supplies the data, the
+ * image's metadata and the digest. After a crash, a follower resumes from its journal in either
+ * role. If it is much further along than the leader, they swap roles.
  *
- * Ways to fail: its target does, and then it leaves and nobody else notices; the leader does, see
- * shared_leader.c; the leader's target cannot be read, and then it starts over with a download of
- * its own.
+ * If the follower's target fails, the other fills are unaffected. If the leader's target cannot
+ * be read, the follower starts its own download. For failures of the leader, see
+ * shared_leader.c.
  */
 #include <string.h>
 
@@ -20,10 +20,10 @@
 #include "fill/state.h"
 #include "fill/steps.h"
 
-#define FLUSH_NS      (1 * DC_NS_PER_S) /* as often as the leader's checkpoints */
-#define JOURNAL_SHARE 100               /* of the time goes to a journal: one part */
+#define FLUSH_NS      (1 * DC_NS_PER_S) /* The same interval as the leader's checkpoints. */
+#define JOURNAL_SHARE 100 /* Spend at most 1/100 of the time writing the journal. */
 
-/* --- Coming in --- */
+/* --- Joining a leader --- */
 
 static int sink_open(struct dc_fill *f)
 {
@@ -40,7 +40,10 @@ static int sink_open(struct dc_fill *f)
                         &f->err);
 }
 
-/* What an earlier run has left is of one version: all that comes has to be of that too. */
+/*
+ * Forbids the leader to continue under another ETag, since this fill's resumed data belongs to
+ * one version. Returns false if the leader has already done so.
+ */
 static bool keep_to_version(struct dc_fill *f, struct dc_fill *leader)
 {
     struct dc_source *source = leader->source.readers[0].pipe.source;
@@ -74,7 +77,10 @@ static enum fill_state open_target(struct dc_fill *f)
         return FILL_START_OVER;
     if (sharing_take_over(f))
         return FILL_START_OVER;
-    /* The leader's checksum does not cover what an earlier run wrote here: copy that instead. */
+    /*
+     * The leader's checksum does not cover data from this fill's earlier run, so discard that
+     * and copy from the leader.
+     */
     if (f->checkpoint.resumed > 0 && checkpoint_needs_recheck(f))
         return checkpoint_discard(f, &f->err) == 0 ? FILL_START_OVER : FILL_ABORT;
     if (sink_open(f) != 0)
@@ -92,13 +98,13 @@ enum fill_state fill_join(struct dc_fill *f)
     return f->sharing.leader->out.sink ? open_target(f) : FILL_JOIN;
 }
 
-/* --- What was before --- */
+/* --- Copying missed data from the leader's target --- */
 
 static void on_copy_end(void *arg, const struct dc_target_copy_end *end)
 {
     struct dc_fill *f = arg;
 
-    f->sharing.copy = NULL; /* it has freed itself */
+    f->sharing.copy = NULL; /* The copy has freed itself. */
     fill_wake(f);
     if (end->err.kind == DC_OK) {
         catchup_copied(&f->sharing.catchup);
@@ -125,7 +131,7 @@ static int start_copy(struct dc_fill *f)
            catchup_take(&f->sharing.catchup, from, &range[n].off, &range[n].len)) {
         from = range[n].off + range[n].len;
         if (range[n].off >= end)
-            break; /* the leader's tail: ours is another one */
+            break; /* Beyond the image. Each fill zeroes the rest of its own volume. */
         range[n].len = DC_MIN(range[n].len, end - range[n].off);
         f->sharing.copying += range[n].len;
         n++;
@@ -142,15 +148,15 @@ static int start_copy(struct dc_fill *f)
 bool follower_rests(struct dc_fill *f)
 {
     if (f->sharing.copy)
-        dc_target_copy_cancel(f->sharing.copy); /* its end runs us again */
+        dc_target_copy_cancel(f->sharing.copy); /* The copy's callback wakes the fill. */
     return !f->sharing.copy;
 }
 
-/* --- What comes --- */
+/* --- Writing the leader's data --- */
 
 /*
- * While the leader puts nothing: a flush is for all that has been written, and nothing comes in
- * between. A slow target may never be through with it in these moments.
+ * Returns true if the follower should flush. It accepts no writes while flushing, so it prefers
+ * the leader's pauses. A slow target may never be idle then, so it also flushes after LATE_NS.
  */
 static bool flush_due(const struct dc_fill *f)
 {
@@ -159,7 +165,10 @@ static bool flush_due(const struct dc_fill *f)
                                                    : follower_has_unflushed(f, FLUSH_NS));
 }
 
-/* Where the journals' disk is slow, those of many followers must not take the time of the loop. */
+/*
+ * Saves the journal, rate-limited so that many followers on a slow disk cannot monopolize the
+ * event loop.
+ */
 static int journal_write(struct dc_fill *f)
 {
     uint64_t begun = dc_clock_ns();
@@ -197,7 +206,10 @@ static int flush_target(struct dc_fill *f)
     return journal_write(f);
 }
 
-/* All is here: from now on it is a fill like any other that has read its source to the end. */
+/*
+ * Leaves the leader once all data is written, and continues like any fill that has finished
+ * reading.
+ */
 static enum fill_state finish_following(struct dc_fill *f)
 {
     const struct dc_fill *l = f->sharing.leader;
@@ -209,8 +221,8 @@ static enum fill_state finish_following(struct dc_fill *f)
     if (l->checkpoint.written.sums)
         written_sum_all(&l->checkpoint.written, &f->checkpoint.written.sum);
     sharing_leave(f);
-    f->out.tail_at =
-        dc_align_up(f->image.bytes, f->out.sink->block); /* the last block was padded */
+    /* The last block was padded. */
+    f->out.tail_at = dc_align_up(f->image.bytes, f->out.sink->block);
     return fill_is_all_put(f) ? FILL_DRAIN : FILL_WRITE;
 }
 
@@ -228,7 +240,7 @@ enum fill_state fill_follow(struct dc_fill *f)
     return FILL_FOLLOW;
 }
 
-/* --- Starting anew, with what the journal tells of --- */
+/* --- Restarting from the journal --- */
 
 static void undo_following(struct dc_fill *f)
 {
@@ -254,8 +266,11 @@ enum fill_state fill_start_over(struct dc_fill *f)
 
     if (!follower_rests(f) || (f->out.sink && f->out.sink->in_flight > 0))
         return FILL_START_OVER;
-    if (f->sharing
-            .followers) { /* of one that yields: they go first, and follow whom it will follow */
+    /*
+     * A leader must wait until its followers have left. They restart too, and join the next
+     * leader.
+     */
+    if (f->sharing.followers) {
         sharing_abandon(f);
         return FILL_START_OVER;
     }

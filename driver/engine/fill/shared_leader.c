@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fill/shared_leader.c - fills of one source that share its download: the side of the one that has it.
+ * fill/shared_leader.c - shares one download among several fills: the leader's side.
  *
- * The first fill of a group reads; those that come while it does follow it: what it puts into its
- * sink is put into theirs, from the same buffers. A buffer is free again when all have written it,
- * so the slowest target sets the pace. One that shows no sign of life for a while is passed over,
- * and copies what it has missed from the leader's target later, as one does that came late.
+ * The first fill of a group (the leader) reads the source. Fills that start meanwhile become
+ * followers, and write the leader's buffers to their own targets. A buffer is free once all
+ * have written it, so the slowest target sets the pace. A stalled follower is skipped. Like one
+ * that joined late, it later copies the missed data from the leader's target.
  *
- * When the source is to blame for a failure, all fail with it. When the leader or its target is,
- * the followers start anew, and one of them leads: each time there is one less. Each has its journal
- * to go on from.
+ * A source error fails all the fills. If only the leader or its target fails, the followers
+ * restart from their journals and one of them becomes the leader. Each such restart involves
+ * one fill fewer.
  */
 #include "fill/steps.h"
 
@@ -22,12 +22,13 @@
 #include "fill/state.h"
 #include "location/kinds.h"
 
-/* A smaller rest is downloaded before it pays to change who leads. */
+/* A follower must be this far ahead for a change of leader to pay off. */
 #define TAKE_OVER_LEAST (8 * DC_MIB)
-#define STALL_NS        (2 * DC_NS_PER_S) /* a flush may take so long on a busy disk */
+#define STALL_NS        (2 * DC_NS_PER_S) /* A flush can take this long on a busy disk. */
 
 struct dc_fill_group {
-    struct dc_fill *leader; /* the latest; it may be past being joined. NULL: none */
+    /* The most recent leader, or NULL. It may be too late to join it. */
+    struct dc_fill *leader;
 };
 
 int dc_fill_group_new(struct dc_fill_group **ret, struct dc_err *err)
@@ -47,7 +48,7 @@ void dc_fill_group_free(struct dc_fill_group *group)
     free(group);
 }
 
-/* --- Coming and going --- */
+/* --- Joining and leaving --- */
 
 static bool can_share(const struct dc_fill *f)
 {
@@ -58,8 +59,8 @@ static bool can_share(const struct dc_fill *f)
 }
 
 /*
- * A checkpoint is no end: as long as the source has more, the leader goes back to writing. Behind
- * what its map can tell of, nobody knows what has passed already.
+ * Returns true if followers can still join the leader, which includes during checkpoints. They
+ * cannot once the image has outgrown the written map, because missed ranges would be unknown.
  */
 static bool is_open(const struct dc_fill *l)
 {
@@ -88,7 +89,7 @@ void sharing_enter(struct dc_fill *f)
     memcpy(f->report.shared_with, l->request.id, sizeof f->report.shared_with);
 }
 
-/* Would a download of f's own leave out what f has? Not one that has to begin at the start. */
+/* Returns true if a resumed download of this source can skip data that is already written. */
 static bool can_skip_written(const struct dc_fill *l)
 {
     return l->ranges.order == READ_RANGES ||
@@ -103,7 +104,7 @@ bool sharing_take_over(struct dc_fill *f)
     if (f->checkpoint.written.there < l->checkpoint.written.there + TAKE_OVER_LEAST ||
         !can_skip_written(l) || g->leader != l || !is_open(l) || l->image.state >= IMAGE_ENDED)
         return false;
-    g->leader = NULL; /* f is next */
+    g->leader = NULL; /* `f` becomes the leader when it restarts. */
     l->sharing.yields = true;
     fill_wake(l);
     return true;
@@ -131,7 +132,7 @@ void stop_sharing(struct dc_fill *f)
     f->sharing.alone = true;
 }
 
-/* --- What passes --- */
+/* --- Forwarding data to followers --- */
 
 static bool is_following(const struct dc_fill *t)
 {
@@ -139,7 +140,10 @@ static bool is_following(const struct dc_fill *t)
            t->sharing.role != SHARING_ORPHANED && !t->cancelled;
 }
 
-/* Buffers that one follower may hold; the rest can still be filled. */
+/*
+ * Returns how many of the leader's buffers one follower may hold, leaving some for the
+ * download.
+ */
 static unsigned held_most(const struct dc_fill *t)
 {
     return t->out.options.slots - t->out.options.slots / 4;
@@ -158,7 +162,7 @@ bool follower_has_unflushed(const struct dc_fill *f, uint64_t ns)
     return any && dc_clock_ns() - f->out.synced_ns >= ns;
 }
 
-/* It flushes, or is about to as soon as nothing is in flight. */
+/* Returns true if the follower is flushing, or will flush once its writes complete. */
 static bool is_flushing(const struct dc_fill *t)
 {
     return t->out.syncing || follower_has_unflushed(t, LATE_NS);
@@ -167,8 +171,9 @@ static bool is_flushing(const struct dc_fill *t)
 bool sharing_ready(const struct dc_fill *f)
 {
     for (const struct dc_fill *t = f->sharing.followers; t; t = t->sharing.next) {
+        /* Wait for the follower to open its target, so that it misses nothing more. */
         if (t->state == FILL_JOIN)
-            return false; /* it opens its target in its next turn, and then misses nothing */
+            return false;
         if (is_following(t) && (is_flushing(t) || t->out.sink->in_flight >= held_most(t)) &&
             !is_stalled(t))
             return false;
@@ -176,7 +181,10 @@ bool sharing_ready(const struct dc_fill *f)
     return true;
 }
 
-/* It copies these bytes after the next checkpoint, if anybody can tell then which they were. */
+/*
+ * Records a range that follower `t` must copy after the next checkpoint. If the range is beyond
+ * the written map, `t` starts its own download.
+ */
 static void pass_over(const struct dc_fill *f, struct dc_fill *t, uint64_t off, uint64_t end)
 {
     if (end > f->checkpoint.written.size)
@@ -196,9 +204,9 @@ static void follower_put(const struct dc_fill *f, struct dc_fill *t, struct dc_s
     }
     if (catchup_has(&t->sharing.catchup, span.off, image_bytes))
         return;
-    bool full =
-        t->out.sink->in_flight >= t->out.options.slots ||
-        (t->out.sink->in_flight >= held_most(t) && is_stalled(t)); /* it holds enough of ours */
+    /* A stalled follower must not tie up more buffers. */
+    bool full = t->out.sink->in_flight >= t->out.options.slots ||
+                (t->out.sink->in_flight >= held_most(t) && is_stalled(t));
     if (t->out.syncing || full) {
         pass_over(f, t, span.off, end);
         return;
@@ -207,8 +215,8 @@ static void follower_put(const struct dc_fill *f, struct dc_fill *t, struct dc_s
         t->out.answered_ns = dc_clock_ns();
     t->out.touched = true;
     t->out.zeroed += span.kind == DC_SPAN_ZERO ? span.len : 0;
-    (void)dc_sink_put(t->out.sink, &span,
-                      &t->err); /* its own failure: it sees it in its turn */
+    /* The follower handles any error when it next runs. */
+    (void)dc_sink_put(t->out.sink, &span, &t->err);
 }
 
 void sharing_put(struct dc_fill *f, const struct dc_span *span, uint64_t image_bytes)
@@ -230,7 +238,7 @@ void sharing_submit(struct dc_fill *f)
     }
 }
 
-/* --- What has passed --- */
+/* --- Notifying followers --- */
 
 void sharing_wake(const struct dc_fill *f)
 {
@@ -248,7 +256,7 @@ void sharing_settle(struct dc_fill *f, bool all)
     sharing_wake(f);
 }
 
-/* Whoever asks for this source finds the same. */
+/* Returns true for errors that any fill of the same source would get. */
 static bool is_of_source(enum dc_err_kind kind)
 {
     return kind == DC_BAD_INPUT || kind == DC_NOT_FOUND || kind == DC_DENIED ||

@@ -6,8 +6,8 @@
  *
  *   DC_RANGES_TESTED -> DC_RANGES_TO_RESUME -> DC_RANGES_TRUSTED
  *
- * The last step is for the few images that cannot be read as a stream. Their ranges may work after
- * all, given more time and no second connection.
+ * The last step is for the few images that cannot be read as a stream. Their ranges may work
+ * after all, given more time and no second connection.
  */
 #include "base/err.h"
 #include "decant/log.h"
@@ -42,7 +42,10 @@ static bool needs_ranges(const struct dc_fill *f)
            (f->err.kind == DC_UNSUPPORTED || f->err.kind == DC_EXHAUSTED);
 }
 
-/* The image was read in order only for its archive's checksum, and cannot be read so. */
+/*
+ * Returns true if the image was streamed only to verify the archive's checksum, and turned out
+ * not to be streamable.
+ */
 static bool needs_sum_first(const struct dc_fill *f)
 {
     const struct pipeline *p = &f->source.readers[0].pipe;
@@ -50,7 +53,10 @@ static bool needs_sum_first(const struct dc_fill *f)
     return f->err.kind == DC_UNSUPPORTED && p->sum_state == SUM_IN_PASSING && p->head.format;
 }
 
-/* Extents in an archive have come before their descriptor, which tells where they belong. NULL: not so. */
+/*
+ * Returns the VMDK layout if a second pass is needed because extents preceded their descriptor
+ * in an archive, otherwise NULL.
+ */
 static struct dc_vmdk_layout *find_late_layout(const struct dc_fill *f)
 {
     const struct dc_stage *stage = f->source.readers[0].pipe.extents.stage;
@@ -58,7 +64,10 @@ static struct dc_vmdk_layout *find_late_layout(const struct dc_fill *f)
     return stage ? archive_extents_learnt(stage) : NULL;
 }
 
-/* If ranges were only refused, the journal stays: what it records is right. */
+/*
+ * Selects another way to read the source, or returns false. The journal is kept only if ranges
+ * failed without casting doubt on the written data.
+ */
 static bool choose_other_way(struct dc_fill *f)
 {
     struct dc_source *source = f->source.readers[0].pipe.source;
@@ -84,7 +93,10 @@ static bool choose_other_way(struct dc_fill *f)
     return keeps_journal || checkpoint_discard(f, &(struct dc_err){0}) == 0;
 }
 
-/* If the plain GET is not even answered, the first failure tells more. */
+/*
+ * If the plain GET gets no valid response either, reports the original error, which is more
+ * informative.
+ */
 static void restore_first_error(struct dc_fill *f)
 {
     const struct dc_source *source = f->source.readers[0].pipe.source;
@@ -96,7 +108,10 @@ static void restore_first_error(struct dc_fill *f)
 
 bool fill_prepare_start_over(struct dc_fill *f)
 {
-    /* Files that an archive has left could not be told from those of another version. */
+    /*
+     * Do not restart once files are unpacked, since they could get mixed with another
+     * version's.
+     */
     if (f->cancelled || (f->request.spec.target == DC_TARGET_DIRECTORY && f->out.touched))
         return false;
     if (!choose_other_way(f)) {

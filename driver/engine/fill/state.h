@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fill/state.h - one fill, and the files of this folder. Each calls only those above it:
+ * fill/state.h - the state of a fill. Each file listed here calls only those above it:
  *
- *   written_map.c  samples.c  journal.c  catchup_map.c      what is written, and what a follower lacks
- *   deferred_zeros.c                             holes that are zeroed after the download
- *   archive_extents.c  descriptor.c              a VMDK image in several files
- *   pipeline.c  fill_spec.c                      stages of one reader    ; what is asked for
- *   readers.c          the source: memory, readers as they open and close
- *   checkpoint.c       what is saved in the journal, and what is read from it
- *   open_target.c      sizes, target, sink
- *   image_fill.c       the tables of an image, and its clusters
- *   read_ranges.c      which range is read next
- *   shared_leader.c    for those that follow: what this one reads
- *   prepare.c  transfer.c  shared_follower.c     the steps, see steps.h
- *   start_over.c       which failures lead to another attempt
- *   fill.c             the order of the steps, what it reports, and the loop's callbacks
+ *   written_map.c, samples.c, journal.c: record what has been written
+ *   catchup_map.c: ranges that a follower has missed
+ *   deferred_zeros.c: holes to zero after the download
+ *   archive_extents.c, descriptor.c: multi-file VMDK images
+ *   pipeline.c: the stages of one reader
+ *   fill_spec.c: validates the spec
+ *   readers.c: the memory budget, opening and closing readers
+ *   checkpoint.c: saves the journal and resumes from it
+ *   open_target.c: opens the target and the sink
+ *   image_fill.c: reads an image's tables and clusters
+ *   read_ranges.c: chooses the next range
+ *   shared_leader.c: forwards data to followers
+ *   prepare.c, transfer.c, shared_follower.c: the state handlers of steps.h
+ *   start_over.c: decides which failures lead to another attempt
+ *   fill.c: the state machine, progress reports and event loop callbacks
  */
 #pragma once
 #include <stdbool.h>
@@ -33,182 +35,209 @@
 #include "sink/sinks.h"
 #include "sink/target_copy.h"
 
-/* --- What a fill has to do with others that share a download --- */
+/* --- Sharing a download with other fills --- */
 
 struct dc_fill;
 
 enum sharing_role {
-    SHARING_READS,    /* of its own source                                      */
-    SHARING_FOLLOWS,  /* it has a leader, or had one until all was there        */
-    SHARING_ORPHANED, /* its leader has failed, or it cannot go on with it      */
+    SHARING_READS,    /* Reads its own source. */
+    SHARING_FOLLOWS,  /* Gets its data from a leader, or has got all of it. */
+    SHARING_ORPHANED, /* Has lost its leader and must restart. */
 };
 
 struct sharing {
-    struct dc_fill *leader;    /* whose bytes are written here; NULL: of its own source   */
-    struct dc_fill *followers; /* who write what this one reads: linked by next           */
+    /* The fill that supplies the data, or NULL if this one reads the source. */
+    struct dc_fill *leader;
+    struct dc_fill *followers; /* Fills that write this one's data, linked by `next`. */
     struct dc_fill *next;
     enum sharing_role role;
-    bool alone; /* it cannot share: it does not try again                    */
+    bool alone; /* Sharing has failed and is not attempted again. */
 
-    /* Of a leader. */
-    bool unsettled; /* a follower has just come, and missed what may be in flight */
-    bool yields;    /* another one has more: follow that after a last checkpoint */
-    bool starved;   /* waits for a buffer, or for a follower                     */
+    /* Leader state. */
+    /* A new follower needs the writes in flight to complete before it can copy them. */
+    bool unsettled;
+    bool yields;  /* Another fill is further along. Follow it after one last checkpoint. */
+    bool starved; /* Waiting for a free buffer or for a follower. */
 
-    /* Of a follower: what was written before it came is copied from the leader's target. */
+    /* Follower state, for copying missed data from the leader's target. */
     struct catchup_map catchup;
-    struct dc_target_copy *copy; /* NULL: nothing is being copied                        */
-    uint64_t copying;            /* bytes of it                                          */
-    uint64_t copied;             /* bytes that were copied                               */
-    uint64_t copied_flushing;    /* of these, before the flush that is under way         */
-    uint64_t copied_durable;     /* of these, before the last flush                      */
+    struct dc_target_copy *copy; /* The copy in progress, or NULL. */
+    uint64_t copying;            /* Size of the copy in progress. */
+    uint64_t copied;             /* Total bytes copied. */
+    uint64_t copied_flushing;    /* Value of `copied` when the current flush began. */
+    uint64_t copied_durable;     /* Copied bytes that have been flushed. */
 };
 
 /* --- Reading back what was written --- */
 
 struct verification {
-    struct dc_readback *readback; /* NULL: none is under way */
+    struct dc_readback *readback; /* The read-back in progress, or NULL. */
     bool done;
-    bool doubts;       /* what an earlier run has left may be why the target differs */
-    uint64_t bytes;    /* to be read          */
-    uint64_t verified; /* of these, at the end */
+    /* Data from an earlier run may have caused the mismatch, so the fill should start over. */
+    bool doubts;
+    uint64_t bytes;    /* Bytes to read back. */
+    uint64_t verified; /* Bytes read back, set when the read-back ends. */
 };
 
-/* --- What a fill tells its journal, and what it believes of it --- */
+/* --- Checkpoints and resuming --- */
 
 struct dc_fill;
 
 struct saved_digest {
-    uint64_t at; /* bytes of the source that it covers */
-    size_t len;  /* of the state; 0: none is saved */
+    uint64_t at; /* Source bytes hashed. */
+    size_t len;  /* Size of `state`, or 0 if nothing is saved. */
     uint8_t state[DC_DIGEST_STATE];
-    struct dc_sum sum; /* of those bytes, if the written map has sums */
+    /* Content checksum of the same bytes, if the written map keeps checksums. */
+    struct dc_sum sum;
 };
 
 struct checkpoint {
-    struct written_map written; /* n 0: none is kept                                       */
-    uint64_t resumed;           /* bytes that an earlier run has left                      */
-    struct samples samples;     /* of what is written                                      */
-    bool proves;                /* the image is read back at the end, as it has resumed    */
-    bool restarted;             /* the source or the target has changed since then         */
-    bool saved;                 /* there is a journal file                                 */
-    uint64_t next_ns;           /* of a follower: not before then is it written again      */
-    char target[256];           /* its name in the journal                                 */
-    /* What an earlier run wrote is read from the source again, and the two sums are compared. */
+    struct written_map written; /* Unused if `written.n` is 0. */
+    uint64_t resumed;           /* Bytes kept from an earlier run. */
+    struct samples samples;     /* Hashes of some written sectors. */
+    bool proves; /* Read the image back at the end, because the fill was resumed. */
+    /* An earlier run was discarded because the source or the target had changed. */
+    bool restarted;
+    bool saved;       /* A journal file exists. */
+    uint64_t next_ns; /* Earliest time at which a follower saves its journal again. */
+    char target[256]; /* The target's identity in the journal. */
+    /*
+     * Read the earlier run's ranges from the source again, and compare the two checksums below.
+     */
     bool rechecks;
     struct dc_sum earlier_sum, source_sum;
-    /* Of a raw image: the last state at which the target had exactly the bytes that were hashed. */
+    /* For raw images: the last digest state that covered exactly the written bytes. */
     struct saved_digest digest;
 };
 
-/* What does a journal say? Before the target is opened, and after. */
+/*
+ * Load the journal before opening the target. Afterwards, checkpoint_take() resumes from it if
+ * possible.
+ */
 int checkpoint_load(struct dc_fill *f, struct journal *ret, bool *ret_found,
                     struct dc_err *err);
 int checkpoint_take(struct dc_fill *f, const struct journal *j, struct dc_err *err);
-/* Whether equal validators are not enough to keep what an earlier run wrote. */
+/*
+ * Returns true if an earlier run's data must be compared with the source, even if the
+ * validators match.
+ */
 bool checkpoint_needs_recheck(const struct dc_fill *f);
-/* Before a flush, with no write in flight: remember the digest, if the target has all its bytes. */
+/*
+ * Saves the digest state if all hashed bytes have been written. Call before a flush, with no
+ * write in flight.
+ */
 void checkpoint_note_digest(struct dc_fill *f);
-/* Whether hashed bytes are still on their way to the sink. They do not wait for the source. */
+/*
+ * Returns true if the pipeline still holds hashed bytes. They can be written without waiting
+ * for the source.
+ */
 bool checkpoint_must_wait(const struct dc_fill *f);
 /* Remove the journal, if there is one. */
 int checkpoint_discard(struct dc_fill *f, struct dc_err *err);
-/* All that `written` has is durable. */
+/* Writes the journal. Everything in the written map must have been flushed. */
 int checkpoint_save(struct dc_fill *f, struct dc_err *err);
 
-/* --- The target of a fill: its size, what its journal tells of it, and its sink --- */
+/* --- The target and its sink --- */
 
 struct dc_fill;
 
 struct fill_target {
-    struct dc_target target; /* fd -1 while closed                                    */
+    struct dc_target target; /* `target.fd` is -1 while closed. */
     struct dc_sink *sink;
     struct dc_sink_options options;
     struct deferred_zeros deferred;
-    struct dc_loop_fd watch; /* of the sink                                            */
-    uint64_t limit;          /* bytes that the image may have                          */
-    uint64_t tail_end;       /* zeros are put from the image's end up to here          */
-    uint64_t tail_at;        /* ... and have been up to here */
-    uint64_t zeroed;         /* bytes put as zeros                                     */
-    bool touched;            /* something has been written, in this run or an earlier one */
-    bool syncing;            /* a flush is under way                                   */
-    uint64_t synced_ns;      /* when the last flush ended                              */
-    uint64_t busy_ns;        /* since when somebody else holds it; 0: nobody           */
-    uint64_t answered_ns;    /* when it last completed a request                       */
+    struct dc_loop_fd watch; /* Watches the sink for completions. */
+    uint64_t limit;          /* Maximum image size. */
+    uint64_t tail_end;  /* The volume is zeroed from the end of the image up to this offset. */
+    uint64_t tail_at;   /* Next offset to zero after the image. */
+    uint64_t zeroed;    /* Bytes of zeros sent to the sink. */
+    bool touched;       /* This run or an earlier one has written to the target. */
+    bool syncing;       /* A flush is in progress. */
+    uint64_t synced_ns; /* When the last flush ended. */
+    uint64_t busy_ns;   /* When the target was first found busy, or 0. */
+    uint64_t answered_ns; /* When the target last completed a request. */
 };
 
-/* -1, with the text; at_least: "" or "more than ". */
+/* Sets the "volume too small" error and returns -1. `at_least` is "" or "more than ". */
 int fill_too_small(struct dc_fill *f, uint64_t need, const char *at_least);
-/* With what an earlier run has left; it needs no source of its own. */
+/*
+ * Opens the target and resumes from the journal, if any. Also works for followers, which have
+ * no open source.
+ */
 int fill_target_open(struct dc_fill *f);
-/* It has failed, as somebody holds the target: try again soon. False: that is for good. */
+/*
+ * Call after fill_target_open() fails. If the target is busy and worth retrying, clears the
+ * error and returns true.
+ */
 bool fill_target_waits(struct dc_fill *f);
-/* A sink of its own, that writes what this fill reads. */
+/* Opens the sink of a fill that reads its own source. */
 int fill_sink_open(struct dc_fill *f);
 int fill_sink_watch(struct dc_fill *f);
 
-/* --- An image with tables: these, and then its clusters --- */
+/* --- Images with allocation tables --- */
 
 struct image_fill {
     struct dc_image_head head;
-    struct dc_image_load *load; /* NULL: the tables are not being read              */
-    struct dc_image_map *map;   /* of the image, or of a window of it; NULL: none   */
+    struct dc_image_load *load; /* NULL unless the tables are being read. */
+    struct dc_image_map *map; /* Cluster map of the image or of its current window, or NULL. */
 };
 
-/* Read the tables. SPAN: they are read. */
+/* Reads the image's tables. Returns DC_PULL_SPAN when done. */
 enum dc_pull image_load_tables(struct dc_fill *f, struct dc_err *err);
-/* Is there a window of the image behind this map? */
+/* Returns true if the disk continues beyond the current cluster map. */
 bool image_has_more(const struct dc_fill *f);
-/* Have this reader bring what the map has. */
+/* Sets up the reader to deliver the clusters in the current map. */
 int image_read_map(struct dc_fill *f, struct reader *c, struct dc_err *err);
-/* An image that can only be read from its start to its end, once. */
+/* Sets up the reader for an image that can only be read once, sequentially. */
 int image_read_stream(struct dc_fill *f, struct reader *c, struct dc_err *err);
 void image_close(struct dc_fill *f);
 
 /* --- The fill --- */
 
 enum fill_state {
-    FILL_START,       /* its source is opened, or it follows another fill */
-    FILL_FILES,       /* of a tree of files: files/files_fill.h has its steps */
-    FILL_READ_HEAD,   /* waiting for the head of the source            */
-    FILL_OPEN_TARGET, /* sizes compared, target opened                 */
-    FILL_READ_TABLES, /* where the bytes of an image lie          */
+    FILL_START,       /* Open the source, or find a download to share. */
+    FILL_FILES,       /* Copy a directory tree (files/files_fill.h). */
+    FILL_READ_HEAD,   /* Detect the source's format. */
+    FILL_OPEN_TARGET, /* Open the target and check its size. */
+    FILL_READ_TABLES, /* Load the image's allocation tables. */
     FILL_WRITE,
-    FILL_SETTLE, /* in mid-write: followers copy what is there, and all in flight has to be */
-    FILL_JOIN,   /* of another's download: until that knows its image */
-    FILL_FOLLOW, /* write what the other one puts, copy what was before */
-    FILL_START_OVER, /* the other one has failed: as DRAIN, then anew */
-    FILL_DRAIN,      /* nothing new; what is in flight is written     */
-    FILL_SYNC,       /* flush; back to WRITE, or on when all is there */
-    FILL_VERIFY,     /* read back                                    */
-    FILL_FINISH,     /* totals and checksum                           */
-    FILL_ABORT,      /* failed or cancelled; as DRAIN                 */
+    FILL_SETTLE,     /* Wait for writes in flight, so that followers can copy them. */
+    FILL_JOIN,       /* Wait for the leader of a shared download to identify the image. */
+    FILL_FOLLOW,     /* Write the leader's data, and copy what was missed. */
+    FILL_START_OVER, /* Wait for outstanding I/O, then restart. */
+    FILL_DRAIN,      /* Wait for writes in flight. */
+    FILL_SYNC,       /* Flush, then continue writing or finish. */
+    FILL_VERIFY,     /* Read the target back. */
+    FILL_FINISH,     /* Set the file's size and remove the journal. */
+    FILL_ABORT,      /* Wait for outstanding I/O after an error or cancellation. */
     FILL_DONE,
     FILL_FAILED,
 };
 
-/* Each has what the one before it has. */
+/* Ordered by progress, so the values can be compared. */
 enum image_state {
     IMAGE_UNSIZED,
-    IMAGE_SIZED,   /* its size is known                                */
-    IMAGE_ENDED,   /* all of it has come; the volume's tail is written */
-    IMAGE_CHECKED, /* size and checksum are right                      */
+    IMAGE_SIZED,   /* The size is known. */
+    IMAGE_ENDED,   /* The whole image has been read. The rest of the volume is zeroed next. */
+    IMAGE_CHECKED, /* The size and checksum have been verified. */
 };
 
 struct fill_image {
     enum image_state state;
-    uint64_t bytes; /* that have come, while it is UNSIZED */
+    uint64_t bytes; /* The image size. In IMAGE_UNSIZED, the highest offset seen so far. */
 };
 
 struct dc_fill {
     enum fill_state state;
-    struct dc_err err; /* the first failure */
+    struct dc_err err; /* The first error. */
     bool cancelled;
     struct dc_loop *loop;
     struct dc_fill_events ev;
-    struct dc_loop_timer wake, tick; /* run soon; progress and checkpoints */
-    struct dc_fill_progress report;  /* the last one                       */
-    unsigned still_ticks; /* for which the target has had work, and nothing has moved */
+    /* `wake` runs the state machine. `tick` drives progress reports and checkpoints. */
+    struct dc_loop_timer wake, tick;
+    struct dc_fill_progress report; /* The last progress report. */
+    /* Consecutive ticks in which the target had pending I/O but made no progress. */
+    unsigned still_ticks;
 
     struct fill_request request;
     struct fill_source source;
@@ -219,10 +248,10 @@ struct dc_fill {
     struct checkpoint checkpoint;
     struct verification verify;
     struct sharing sharing;
-    struct dc_files_fill *files; /* NULL: the source is one stream of bytes */
+    struct dc_files_fill *files; /* NULL unless the source is a directory tree. */
 };
 
-/* Run the fill again in the next turn of the loop. */
+/* Schedules the state machine for the next iteration of the event loop. */
 void fill_wake(struct dc_fill *f);
-/* The same, for sources to call. */
+/* Returns a waker that calls fill_wake(). */
 struct dc_waker fill_waker(struct dc_fill *f);

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fill/steps.h - the steps of a fill: each returns the next state, or its own when it has to wait. */
+/*
+ * fill/steps.h - a fill's state handlers. Each returns the next state, or its own state to
+ * wait.
+ */
 #pragma once
 #include "base/time/clock.h"
 #include "fill/state.h"
 
 /* --- prepare.c --- */
 
-/* Look at the head of the source. */
+/* Reads the source's header and detects its format. */
 enum fill_state fill_read_head(struct dc_fill *f);
 /* Open the target once the source is known. */
 enum fill_state fill_open_target(struct dc_fill *f);
@@ -17,13 +20,16 @@ enum fill_state fill_read_tables(struct dc_fill *f);
 
 /* Move spans from the readers to the sink until all of them have to wait. */
 enum fill_state fill_write(struct dc_fill *f);
-/* Whether the sink has been given the whole image, and the zeros behind it. */
+/* Returns true once the whole image and the zeros after it have been queued in the sink. */
 bool fill_is_all_put(const struct dc_fill *f);
 enum fill_state fill_verify(struct dc_fill *f);
 
 /* --- start_over.c --- */
 
-/* The fill has failed. True: there is another way to read its source, and f->err is cleared. */
+/*
+ * Call after a failure. If the source can be read in another way, clears `f->err` and returns
+ * true.
+ */
 bool fill_prepare_start_over(struct dc_fill *f);
 
 /* --- shared_follower.c --- */
@@ -31,36 +37,43 @@ bool fill_prepare_start_over(struct dc_fill *f);
 enum fill_state fill_join(struct dc_fill *f);
 enum fill_state fill_follow(struct dc_fill *f);
 enum fill_state fill_start_over(struct dc_fill *f);
-/* False while something of it reads from the leader's target. */
+/* Cancels any copy from the leader's target. Returns true once none is running. */
 bool follower_rests(struct dc_fill *f);
 
-/* --- Fills that share a download: what the one that reads does for the others --- */
+/* --- shared_leader.c --- */
 
-#define LATE_NS (2 * DC_NS_PER_S) /* without a flush: then the leader waits for it */
+/* If a follower has not flushed for this long, the leader pauses to let it. */
+#define LATE_NS (2 * DC_NS_PER_S)
 
-/* All are for any fill, and do nothing where nobody shares. */
+/* These functions may also be called for a fill that shares no download. */
 
-/* Find a leader in the group, or become one: f->leader says which. */
+/* Joins the group's leader and sets `f->sharing.leader`, or becomes the leader. */
 void sharing_enter(struct dc_fill *f);
 /*
- * f has joined, and has much more of the image than its leader: f is to read, and the other one to
- * follow. False: they stay as they are.
+ * Makes the leader step down if its new follower `f` has much more of the image. Returns true
+ * if `f` should restart as the leader.
  */
 bool sharing_take_over(struct dc_fill *f);
-/* Leave the leader, or the group without one. */
+/* Detaches a follower from its leader, or a leader from its group. */
 void sharing_leave(struct dc_fill *f);
-/* It cannot go on with its leader, nor with another: it starts anew with a download of its own. */
+/* Makes a follower restart with its own download and never share again. */
 void stop_sharing(struct dc_fill *f);
-/* Can a span be read now, or has a follower no room for it? */
+/* Returns true if the leader may read another span, or false if it must wait for a follower. */
 bool sharing_ready(const struct dc_fill *f);
-/* This span has been put here: put it there. Its bytes of the image, without padding. */
+/*
+ * Forwards a span, already queued in the leader's sink, to the followers. `image_bytes` is its
+ * length without padding.
+ */
 void sharing_put(struct dc_fill *f, const struct dc_span *span, uint64_t image_bytes);
 void sharing_submit(struct dc_fill *f);
-/* Nothing is in flight here: what followers have missed can be copied. all: nothing more comes. */
+/*
+ * Lets followers copy the data they missed. The leader must have no writes in flight. Set `all`
+ * after its last write.
+ */
 void sharing_settle(struct dc_fill *f, bool all);
-/* It has failed: followers fail with it, or start anew. */
+/* Drops all followers. They inherit a source error, and otherwise restart. */
 void sharing_abandon(struct dc_fill *f);
-/* Followers look again. */
+/* Wakes all followers. */
 void sharing_wake(const struct dc_fill *f);
-/* Does it have what is not durable, and has it not flushed for this long? */
+/* Returns true if the follower has unflushed data and its last flush was at least `ns` ago. */
 bool follower_has_unflushed(const struct dc_fill *f, uint64_t ns);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fill/transfer.c - from the readers to the sink: spans, zeros, edges and the tail. */
+/*
+ * fill/transfer.c - moves data and zeros from the readers to the sink, and zeroes the rest of
+ * the volume.
+ */
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -16,30 +19,40 @@
 #include "location/kinds.h"
 
 enum {
-    SPANS_A_TURN = 64,      /* then the other fills of the loop have their turn */
-    BYTES_A_TURN = 1 << 20, /* the target is given these while the next ones are read */
+    SPANS_A_TURN = 64, /* Yield to other fills on the event loop after this many spans. */
+    /* Submit after this many bytes, so that writing overlaps with reading. */
+    BYTES_A_TURN = 1 << 20,
 };
-/* A run of zeros this long is put, and no longer one at once, so that progress shows it. */
+/* Longer runs of zeros are split, so that progress stays visible. */
 #define ZERO_RUN_MAX (4 * DC_GIB)
-/* So many zeros are not deferred, because they do not hold up a download for long. */
+/*
+ * This many zeros are written immediately rather than deferred, since they barely delay the
+ * download.
+ */
 #define PROMPT_ZEROS (16 * DC_MIB)
-/* The download of a raw image waits for its zeros, so it gathers only so many. */
+/* Limit on pending zeros for a raw image, whose download has to wait while they are written. */
 #define RAW_ZERO_RUN_MAX (64 * DC_MIB)
-/* The first zeros behind the image after a checkpoint. Each further piece doubles the sum. */
+/*
+ * Size of the first request that zeroes space after the image. The total doubles with each
+ * further request until the next checkpoint.
+ */
 #define TAIL_PIECE_LEAST (64 * DC_MIB)
-/* What a crash loses, and how far "durable" lags behind. */
+/* Checkpoint interval, which bounds the work lost in a crash. */
 #define CHECKPOINT_NS (1 * DC_NS_PER_S)
 
 enum step {
     STEP_MOVED,
-    STEP_WAIT, /* no bytes: the source's waker runs us again                   */
-    STEP_FULL, /* no buffer: the next completion runs us again                 */
+    STEP_WAIT, /* No data yet. The source will wake the fill. */
+    STEP_FULL, /* No free buffer. The next completed write wakes the fill. */
     STEP_FAIL,
 };
 
 /* --- To the sink --- */
 
-/* What stands behind an image that ends within a block is not ours when the tail is kept. */
+/*
+ * Pads the image's last partial block with the target's existing data, which `keep_tail` must
+ * preserve.
+ */
 static int read_edge(struct dc_fill *f, char *buf, uint64_t off, size_t len)
 {
     size_t block = f->out.sink->block, from = len & (block - 1);
@@ -58,7 +71,7 @@ static int read_edge(struct dc_fill *f, char *buf, uint64_t off, size_t len)
 
 static int put_span(struct dc_fill *f, struct dc_span *span, uint64_t image_bytes)
 {
-    const struct dc_span whole = *span; /* putting it may cut it */
+    const struct dc_span whole = *span; /* dc_sink_put() may shorten the span. */
     uint64_t off = span->off;
 
     if (f->checkpoint.written.sums && span->kind == DC_SPAN_DATA)
@@ -69,7 +82,8 @@ static int put_span(struct dc_fill *f, struct dc_span *span, uint64_t image_byte
     if (dc_sink_put(f->out.sink, span, &f->err) != 0)
         return -1;
     f->out.touched = true;
-    if (f->image.state < IMAGE_ENDED) /* the tail is each one's own */
+    /* Each follower zeroes the space after the image by itself. */
+    if (f->image.state < IMAGE_ENDED)
         sharing_put(f, &whole, image_bytes);
     if (f->checkpoint.written.n > 0)
         written_add(&f->checkpoint.written, off, image_bytes);
@@ -94,11 +108,13 @@ static int data_put(struct dc_fill *f, struct dc_span *span)
     return put_span(f, span, bytes);
 }
 
-/* Zeros are gathered over many spans: a hole of a terabyte is few requests, not a million. */
+/*
+ * Merges adjacent zero spans, so that a terabyte hole takes few requests instead of a million.
+ */
 static void zero_add(struct reader *c, uint64_t off, uint64_t len)
 {
     if (c->zero_len > 0 && (c->zero_closed || c->zero_off + c->zero_len != off)) {
-        assert(c->later_len == 0); /* what is closed is put before the next pull */
+        assert(c->later_len == 0); /* A closed run is always written before the next pull. */
         c->zero_closed = true;
         c->later_off = off;
         c->later_len = len;
@@ -110,7 +126,10 @@ static void zero_add(struct reader *c, uint64_t off, uint64_t len)
     c->zero_closed = c->zero_len >= ZERO_RUN_MAX;
 }
 
-/* A file without preallocation only gets holes, which takes no time. */
+/*
+ * Returns true if zeroing may take real I/O. A file without preallocation only gets holes,
+ * which is instant.
+ */
 static bool may_zero_slowly(const struct dc_target *t)
 {
     return t->keep_space || (t->device && !t->reads_zero);
@@ -125,13 +144,19 @@ static bool zeros_delay_download(const struct dc_fill *f)
     return is_slow && dc_source_has(&f->request.spec.source, DC_TRAIT_WEB);
 }
 
-/* A hole that is split elsewhere makes a thin device allocate a chunk. */
+/*
+ * Returns the alignment at which holes may be split without making a thin device allocate a
+ * chunk.
+ */
 static uint64_t get_zeroing_unit(const struct dc_target *t)
 {
     return DC_MAX(t->chunk, t->zero_granule);
 }
 
-/* A raw image is written in order, because it resumes from its first gap. */
+/*
+ * Starts deferring zeros if they would delay the download. Seekable raw images are always
+ * written in order, because they resume from the first gap.
+ */
 static int prepare_deferral(struct dc_fill *f, uint64_t bytes)
 {
     if (f->out.deferred.bits || f->ranges.order == READ_RANGES ||
@@ -146,7 +171,7 @@ static int prepare_deferral(struct dc_fill *f, uint64_t bytes)
     return deferred_zeros_open(size, granule, &f->out.deferred, &f->err);
 }
 
-/* Give a reader's gathered zeros to the sink, in a buffer that is not needed for data. */
+/* Writes or defers the reader's pending zeros. Consumes the borrowed buffer in `span`. */
 static int zero_put(struct dc_fill *f, struct reader *c, struct dc_span *span)
 {
     uint64_t block = f->out.sink->block, bytes = DC_MIN(c->zero_len, ZERO_RUN_MAX);
@@ -154,7 +179,7 @@ static int zero_put(struct dc_fill *f, struct reader *c, struct dc_span *span)
 
     span->off = c->zero_off;
     if (f->request.spec.keep_tail && whole < bytes && whole > 0)
-        bytes = whole; /* the edge comes next, as data */
+        bytes = whole; /* The final partial block follows as a data write. */
     if (prepare_deferral(f, bytes) != 0) {
         dc_sink_give_back(f->out.sink, span);
         return -1;
@@ -186,7 +211,10 @@ static int zero_put(struct dc_fill *f, struct reader *c, struct dc_span *span)
 
 /* --- From a reader --- */
 
-/* Streams are read from their start again: what an earlier run has written passes by. */
+/*
+ * Returns true if an earlier run already wrote this span. A resumed stream is read from its
+ * start again, and such spans are skipped.
+ */
 static bool is_there(const struct dc_fill *f, const struct dc_span *span)
 {
     return f->checkpoint.resumed > 0 && f->ranges.order != READ_RANGES &&
@@ -206,7 +234,8 @@ static enum step take_span(struct dc_fill *f, struct reader *c, struct dc_span *
     if (f->image.state == IMAGE_UNSIZED)
         f->image.bytes = DC_MAX(f->image.bytes, end);
     if (f->out.sink->stream && span->kind == DC_SPAN_ZERO) {
-        assert(span->len <= span->cap); /* of a source: only formats know longer ones */
+        /* Only format stages produce holes larger than the buffer. */
+        assert(span->len <= span->cap);
         memset(span->buf, 0, (size_t)span->len);
         span->kind = DC_SPAN_DATA;
     }
@@ -229,7 +258,10 @@ static enum step take_span(struct dc_fill *f, struct reader *c, struct dc_span *
     return STEP_MOVED;
 }
 
-/* A source that has read on from the head of the image is cut at the end of the range. */
+/*
+ * Clips a span to the reader's range and writes it. A stream that continues from the header
+ * read does not stop at the range's end by itself.
+ */
 static enum step take_range(struct dc_fill *f, struct reader *c, struct dc_span *span)
 {
     if (c->end != OPEN_END) {
@@ -257,7 +289,7 @@ static void keep_buffer(struct reader *c, void *buf)
     c->kept[c->n_kept++] = buf;
 }
 
-/* Another buffer has come back than was borrowed: the oldest one that was kept. */
+/* Records that the pipeline returned the older buffer `back` and kept `borrowed` instead. */
 static void swap_kept_buffer(struct reader *c, const void *back, void *borrowed)
 {
     unsigned i = 0;
@@ -268,7 +300,10 @@ static void swap_kept_buffer(struct reader *c, const void *back, void *borrowed)
     c->kept[i] = borrowed;
 }
 
-/* What was expected after the disk is the footer. Padding before that has been written: as zeros, it does no harm. */
+/*
+ * Ends the image at a VHD footer. Any padding before the footer has already been written, which
+ * is harmless only if it was zeros and `keep_tail` is off.
+ */
 static int end_at_footer(struct dc_fill *f, struct reader *c, uint64_t padding)
 {
     c->end = c->pos;
@@ -296,7 +331,7 @@ static enum step reader_ended(struct dc_fill *f, struct reader *c)
                       f->image.bytes);
         return STEP_FAIL;
     }
-    c->end = c->pos; /* its last zeros are put first, then it is over */
+    c->end = c->pos; /* reader_step() writes any pending zeros before finishing. */
     return STEP_MOVED;
 }
 
@@ -348,7 +383,7 @@ static enum step reader_step(struct dc_fill *f, struct reader *c)
     return zero_put(f, c, &span) == 0 ? STEP_MOVED : STEP_FAIL;
 }
 
-/* --- All of them --- */
+/* --- The write loop --- */
 
 static bool checkpoint_due(const struct dc_fill *f)
 {
@@ -362,7 +397,7 @@ bool fill_is_all_put(const struct dc_fill *f)
     return f->image.state >= IMAGE_ENDED && f->out.tail_at >= f->out.tail_end;
 }
 
-/* The next zeros behind the image, unless an earlier run has written them. The sink is idle. */
+/* Zeroes the next piece after the image, unless an earlier run did. The sink must be idle. */
 static int put_tail_piece(struct dc_fill *f)
 {
     const struct written_map *written = &f->checkpoint.written;
@@ -379,7 +414,7 @@ static int put_tail_piece(struct dc_fill *f)
         f->out.tail_at += len;
         return 0;
     }
-    /* The sink of a fill that has followed another one has no buffers of its own. */
+    /* A follower's sink has no buffers to borrow. */
     if (f->sharing.role != SHARING_FOLLOWS && !dc_sink_borrow(sink, &span))
         return 0;
     f->out.tail_at += len;
@@ -391,15 +426,15 @@ static int put_tail_piece(struct dc_fill *f)
 }
 
 /*
- * What the volume has behind the image reads as zeros. Network storage takes minutes for a
- * terabyte of them, so they go piece by piece, with checkpoints between.
+ * Zeroes the volume after the image. Network storage can take minutes per terabyte, so this
+ * proceeds in pieces with checkpoints in between.
  */
 static enum fill_state write_tail(struct dc_fill *f)
 {
     if (f->image.state < IMAGE_ENDED) {
         f->image.state = IMAGE_ENDED;
-        f->out.tail_at =
-            dc_align_up(f->image.bytes, f->out.sink->block); /* the last block was padded */
+        /* The last block was padded. */
+        f->out.tail_at = dc_align_up(f->image.bytes, f->out.sink->block);
     }
     while (!fill_is_all_put(f)) {
         const uint64_t before = f->out.tail_at;
@@ -416,7 +451,10 @@ static enum fill_state write_tail(struct dc_fill *f)
     return FILL_DRAIN;
 }
 
-/* What has been gathered would not be in the journal. False: for want of a buffer, or failed. */
+/*
+ * Queues all pending zeros, so that the checkpoint can include them. Returns false on error or
+ * if no buffer is free.
+ */
 static bool zeros_put(struct dc_fill *f)
 {
     for (unsigned i = 0; i < f->source.n_readers; i++) {
@@ -443,7 +481,9 @@ static enum step put_deferred_zeros(struct dc_fill *f)
     return put_span(f, &span, span.len) == 0 ? STEP_MOVED : STEP_FAIL;
 }
 
-/* Each reader that can moves one span; the best of what they answer. */
+/*
+ * Advances each reader by one span. Returns STEP_WAIT only if all of them are waiting for data.
+ */
 static enum step readers_step(struct dc_fill *f)
 {
     enum step best = STEP_WAIT;
@@ -498,13 +538,13 @@ enum fill_state fill_write(struct dc_fill *f)
     return FILL_WRITE;
 }
 
-/* --- Read back what was written: the target's word against what was put --- */
+/* --- Verifying the target by reading it back --- */
 
 static void on_verified(void *arg, const struct dc_err *err)
 {
     struct dc_fill *f = arg;
 
-    f->verify.readback = NULL; /* it has freed itself */
+    f->verify.readback = NULL; /* The read-back has freed itself. */
     f->verify.done = true;
     f->verify.doubts = f->checkpoint.proves && !f->request.spec.verify &&
                        err->kind == DC_DEVICE && err->sys == 0;
@@ -520,8 +560,8 @@ static int verify_start(struct dc_fill *f)
     struct dc_target target = f->out.target;
     struct dc_sum want;
 
-    target.block =
-        f->out.sink->block; /* sums are of these: they may be larger than the target's */
+    /* Checksums use the sink's block size, which may exceed the target's. */
+    target.block = f->out.sink->block;
     f->verify.bytes = dc_align_up(f->image.bytes, f->out.sink->block);
     f->verify.bytes = DC_MIN(f->verify.bytes, f->out.target.size);
     if (f->request.spec.verify && f->out.target.device)
@@ -534,7 +574,7 @@ static int verify_start(struct dc_fill *f)
 enum fill_state fill_verify(struct dc_fill *f)
 {
     if (f->verify.done)
-        return FILL_FINISH; /* a failure has been taken care of before */
+        return FILL_FINISH; /* fill_run() has already handled any error. */
     if (!f->verify.readback && verify_start(f) != 0)
         return FILL_ABORT;
     return FILL_VERIFY;

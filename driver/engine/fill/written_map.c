@@ -10,11 +10,12 @@
 #include "base/text/buf.h"
 
 enum {
-    GRANULE_LEAST = 64 * 1024, /* zero detection works in no smaller ones */
+    GRANULE_LEAST = 64 * 1024, /* Matches the smallest unit of zero detection. */
     GRANULE_MOST = 64 * 1024 * 1024,
-    GRANULE_USUAL = 4 * 1024 * 1024, /* up to WRITTEN_UNSIZED: journals in use count so */
-    GRANULES_MOST = 512 * 1024,      /* 2 MiB of counters                       */
-    RANGE_TEXT = 40,                 /* "0123456789abcdef+0123456789abcdef "    */
+    /* Maximum for sizes up to WRITTEN_UNSIZED. Existing journals depend on it. */
+    GRANULE_USUAL = 4 * 1024 * 1024,
+    GRANULES_MOST = 512 * 1024, /* 2 MiB of counters. */
+    RANGE_TEXT = 40,            /* "0123456789abcdef+0123456789abcdef " */
 };
 
 int written_open(uint64_t size, bool sums, struct written_map *ret, struct dc_err *err)
@@ -126,7 +127,7 @@ bool written_has(const struct written_map *c, uint64_t off, uint64_t len)
     return true;
 }
 
-/* The first granule from i on that is there, or is not; at most `end`. */
+/* Returns the first granule in [i, end) whose completeness equals `there`, or `end`. */
 static size_t written_next(const struct written_map *c, size_t i, size_t end, bool there)
 {
     while (i < end && (c->missing[i] == 0) != there)
@@ -141,11 +142,11 @@ bool written_alike(const struct written_map *c, uint64_t off, uint64_t *ret_len)
 
     size_t i = (size_t)(off / c->granule);
     bool there = c->missing[i] == 0;
-    /* No further than is asked: a map asks about each of its runs. */
+    /* Scan only the requested range, since this is called for every entry of a cluster map. */
     uint64_t left = c->size - off, last = (off + DC_MIN(*ret_len, left) - 1) / c->granule;
     size_t next = written_next(c, i, (size_t)last + 1, !there);
     uint64_t end = (uint64_t)next * c->granule;
-    if (next < c->n || there) /* behind the last granule nothing is there either */
+    if (next < c->n || there) /* An unwritten range continues past the end of the map. */
         *ret_len = DC_MIN(*ret_len, DC_MIN(end, c->size) - off);
     return there;
 }

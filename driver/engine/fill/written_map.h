@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * fill/written_map.h - which ranges of a volume are written: what a journal remembers. Pure.
+ * fill/written_map.h - tracks which ranges of a volume are written, for the journal. No I/O.
  *
- * Counted in granules, for spans come in any order: a granule is there once each of its bytes is.
- * What is counted has been put; it is durable after the next flush, and only then is it reported.
+ * Writes arrive in any order, so the volume is divided into fixed-size granules with a byte
+ * counter each. A granule is complete once all its bytes are written. Bytes are counted when
+ * they are queued, and may be reported as durable only after the next flush.
  */
 #pragma once
 #include <stdbool.h>
@@ -14,51 +15,66 @@
 #include "sink/content_checksum.h"
 
 struct written_map {
-    uint64_t size;       /* bytes of the volume that it can tell of        */
-    uint32_t granule;    /* bytes, a power of two                          */
-    size_t n;            /* granules                                       */
-    uint32_t *missing;   /* bytes of each that are not there               */
-    uint64_t there;      /* bytes in granules that are there as a whole    */
-    struct dc_sum *sums; /* checksums of what was put in each; NULL: not wanted */
-    struct dc_sum sum;   /* of the granules that are there, and of what is behind them all */
+    uint64_t size;       /* Bytes covered by the map. */
+    uint32_t granule;    /* Granule size in bytes, a power of two. */
+    size_t n;            /* Number of granules. */
+    uint32_t *missing;   /* Unwritten bytes in each granule. */
+    uint64_t there;      /* Total size of the complete granules. */
+    struct dc_sum *sums; /* Content checksum of each granule, or NULL if disabled. */
+    struct dc_sum sum;   /* Checksum of all complete granules and of any data beyond the map. */
 };
 
-/* Bytes that a map tells of where the size of the image is not known. */
+/* Size of the map when the image size is unknown. */
 #define WRITTEN_UNSIZED (2ull << 40)
 
-/* For a volume of size bytes (at most: behind 32 TiB nothing is remembered). */
+/* Creates an empty map for `size` bytes. Only the first 32 TiB are tracked. */
 int written_open(uint64_t size, bool sums, struct written_map *ret, struct dc_err *err);
-void written_close(struct written_map *c); /* a zeroed one is allowed */
+void written_close(struct written_map *c); /* Accepts a zeroed struct. */
 
-/* These bytes have been put. Those of a granule that is there already do not count again. */
+/* Records a write. Granules that are already complete are not counted again. */
 void written_add(struct written_map *c, uint64_t off, uint64_t len);
-/* The bytes that are about to be added, in whole blocks of the sink; for covers with sums. */
+/* Adds whole sink blocks to the checksums, which must be enabled. Call before written_add(). */
 void written_sum(struct written_map *c, uint64_t off, const void *data, size_t len,
                  uint32_t block);
-/* Add to *sum those of these bytes whose granules are there already. */
+/* Adds to `*sum` the parts of `data` that fall in complete granules. */
 void written_sum_present(const struct written_map *c, uint64_t off, const void *data,
                          size_t len, uint32_t block, struct dc_sum *sum);
-/* Of all that was put, in this run and, where a granule was there, before. */
+/* Computes the checksum of this run's writes plus the complete granules of earlier runs. */
 void written_sum_all(const struct written_map *c, struct dc_sum *ret);
-/* Are all of these bytes there? */
+/* Returns true if the range lies entirely in complete granules. */
 bool written_has(const struct written_map *c, uint64_t off, uint64_t len);
-/* Is the granule at off there? *ret_len (in: how far to look) becomes how far the answer holds. */
+/*
+ * Returns true if the granule at `off` is complete. Reduces `*ret_len` to the length for which
+ * that answer holds.
+ */
 bool written_alike(const struct written_map *c, uint64_t off, uint64_t *ret_len);
-/* The first range from `from` on that is not there, in whole granules but at the end; false: none. */
+/*
+ * Finds the first range of incomplete granules at or after `from`. Returns false if there is
+ * none.
+ */
 bool written_gap(const struct written_map *c, uint64_t from, uint64_t *ret_off,
                  uint64_t *ret_len);
 
-/* Of granule number i; the last one may be shorter. */
+/* Returns the size of granule `i`. The last granule may be short. */
 uint32_t written_granule_bytes(const struct written_map *c, size_t i);
 
-/* Where the last granule ends that is there; 0: none is. */
+/* Returns the end offset of the last complete granule, or 0. */
 uint64_t written_end(const struct written_map *c);
-/* How many ranges are there, with gaps between them. */
+/* Returns the number of separate written ranges. */
 size_t written_ranges(const struct written_map *c);
-/* "0+40000 100000+10000", hexadecimal bytes, the first max_ranges; malloc'ed. NULL: no memory. */
+/*
+ * Formats up to `max_ranges` ranges as hexadecimal OFFSET+LENGTH, such as "0+40000
+ * 100000+10000". The caller frees the result, which is NULL if out of memory.
+ */
 char *written_text(const struct written_map *c, size_t max_ranges);
-/* The opposite, into an empty map. False: no such text; c is then not to be used. */
+/*
+ * Parses written_text() output into an empty map. Returns false if it is malformed, and the map
+ * must then not be used.
+ */
 bool written_read(struct written_map *c, const char *text);
-/* The same as a bit for each granule, in hexadecimal digits, the lowest bit first: for many ranges. */
+/*
+ * Formats the map as a hexadecimal bitmap with one bit per granule, lowest bit first. More
+ * compact than written_text() for many ranges.
+ */
 char *written_bits(const struct written_map *c);
 bool written_read_bits(struct written_map *c, const char *text);
