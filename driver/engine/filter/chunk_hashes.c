@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* filter/chunk_hashes.c - an XXH64 for each chunk of a file, and a stage that reads whole chunks. */
+/*
+ * filter/chunk_hashes.c - an XXH64 for each chunk of a file, and a stage that reads whole
+ * chunks.
+ */
 #include "filter/chunk_hashes.h"
 
 #include <assert.h>
@@ -18,8 +21,8 @@
 struct dc_chunk_hashes {
     struct dc_memory_part memory;
     uint64_t file_bytes, chunk_bytes;
-    XXH64_state_t partial; /* of the chunk that dc_chunk_hashes_add() has reached */
-    uint64_t hashes[];     /* 0: the chunk has not been read */
+    XXH64_state_t partial; /* Hash state of the current chunk in dc_chunk_hashes_add(). */
+    uint64_t hashes[];     /* 0 for chunks that have not been read. */
 };
 
 int dc_chunk_hashes_new(uint64_t file_bytes, uint64_t table_bytes,
@@ -104,13 +107,15 @@ int dc_chunk_hashes_add(struct dc_chunk_hashes *h, const struct dc_span *span,
 struct filter_chunks {
     struct dc_stage st;
     struct dc_chunk_hashes *hashes;
-    uint64_t pos, end;       /* the range that is left to hand out */
-    uint64_t up_pos, up_end; /* the range that up has left */
-    uint64_t chunk_off;      /* chunk contains the file from here to up_pos */
+    uint64_t pos, end;       /* Range left to deliver. */
+    uint64_t up_pos, up_end; /* Range left to read from upstream. */
+    uint64_t chunk_off;      /* `chunk` holds the file range [chunk_off, up_pos). */
     char chunk[];
 };
 
-/* SPAN: f->chunk contains the byte at f->pos, and has been checked. */
+/*
+ * Reads and verifies the chunk that contains `f->pos`. Returns DC_PULL_SPAN when it is ready.
+ */
 static enum dc_pull read_chunk(struct filter_chunks *f, struct dc_err *err)
 {
     const uint64_t off = dc_align_down(f->pos, f->hashes->chunk_bytes);

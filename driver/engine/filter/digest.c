@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * filter/digest.c - a checksum of everything that passes, hashed in place by a thread.
+ * filter/digest.c - computes a checksum of the stream in a separate thread, without copying.
  *
- * Buffers that may be kept go the way  borrowed -> spares -> (up) -> digest_thread -> handed down,  all in the
- * order in which they were borrowed. Where the stage above keeps none, the first spare is filled here.
+ * Buffers that this stage may keep move in FIFO order: caller -> spares -> upstream -> hash
+ * thread -> caller. If the upstream stage cannot keep buffers, this stage fills the oldest
+ * spare with repeated pulls.
  */
 #include <assert.h>
 #include <inttypes.h>
@@ -15,9 +16,12 @@
 #include "filter/early_reads.h"
 #include "filter/filter.h"
 
-enum { OWN_KEEPS = 3 }; /* one is filled, one is hashed, one waits to be handed down */
+/* One buffer being filled, one being hashed and one waiting for delivery. */
+enum { OWN_KEEPS = 3 };
 
-/* The headers of an image are within these first bytes, which may be read again after a seek. */
+/*
+ * The headers of an image are within these first bytes, which may be read again after a seek.
+ */
 #define HEAD_MOST (8 * DC_MIB)
 
 struct filter_digest {
@@ -25,13 +29,15 @@ struct filter_digest {
     struct digest_thread *digest_thread;
     struct early_reads early;
     struct dc_wakeup wakeup;
-    struct dc_span
-        *spares; /* borrowed and empty, the oldest first; room for all that we keep */
-    unsigned n_spares, held; /* held: spares, those up, and those at the thread             */
-    size_t filled;           /* bytes of the first spare, where up keeps none               */
-    uint64_t next, whole;    /* where up stands; bytes of the source, once its end was seen */
-    bool to_the_end;         /* the end of the window is that of the source                 */
-    bool end_seen, up_ended; /* of the source; of the window */
+    struct dc_span *spares; /* Empty borrowed buffers, oldest first. Has `st.keeps` entries. */
+    /* `held` counts all borrowed buffers: spare, upstream and in the hash thread. */
+    unsigned n_spares, held;
+    size_t filled; /* Bytes in the first spare buffer. See fill_spare(). */
+    /* Next upstream offset, and the source's size once `end_seen` is set. */
+    uint64_t next, whole;
+    bool to_the_end; /* The current range extends to the end of the source. */
+    /* Whether the end of the source, and of the current range, has been reached. */
+    bool end_seen, up_ended;
     bool has_sought, is_suspended;
     uint8_t empty_state[DC_DIGEST_STATE];
     size_t empty_state_len;
@@ -64,7 +70,10 @@ static void add_span(struct filter_digest *f, const struct dc_span *span)
     digest_thread_add(f->digest_thread, span);
 }
 
-/* Pass the first spare on. WAIT: it was not taken, and up has nothing more now. */
+/*
+ * Lends the oldest spare buffer upstream. Returns DC_PULL_WAIT if upstream has no data and did
+ * not keep the buffer.
+ */
 static enum dc_pull pass_spare_up(struct filter_digest *f, struct dc_err *err)
 {
     struct dc_span span = f->spares[0];
@@ -77,14 +86,14 @@ static enum dc_pull pass_spare_up(struct filter_digest *f, struct dc_err *err)
     if (got != DC_PULL_SPAN)
         return got;
     if (span.kind == DC_SPAN_ZERO && span.buf == f->spares[0].buf)
-        span.buf = NULL; /* as empty as before, and still older than the other spares */
+        span.buf = NULL; /* A hole does not use the buffer, so it remains the oldest spare. */
     else
         spare_pop(f);
     add_span(f, &span);
     return DC_PULL_SPAN;
 }
 
-/* The first spare is as full as it gets. */
+/* Sends the first spare buffer to the hash thread, unless it is empty. */
 static void fill_done(struct filter_digest *f, enum dc_span_kind kind)
 {
     struct dc_span span = f->spares[0];
@@ -100,8 +109,9 @@ static void fill_done(struct filter_digest *f, enum dc_span_kind kind)
 }
 
 /*
- * Fill the first spare to its cap, for a stage that keeps none: also with a hole, for a puller that gives
- * buffers of several sizes knows what comes back in which.
+ * Fills the first spare buffer completely, when upstream cannot keep buffers. Holes take up
+ * buffer space too, because a caller that lends buffers of different sizes relies on which
+ * offsets come back in each.
  */
 static enum dc_pull fill_spare(struct filter_digest *f, struct dc_err *err)
 {
@@ -113,7 +123,8 @@ static enum dc_pull fill_spare(struct filter_digest *f, struct dc_err *err)
         fill_done(f, DC_SPAN_DATA);
     if (got != DC_PULL_SPAN)
         return got;
-    assert(piece.len <= piece.cap); /* sources tell of holes in pieces of the buffer */
+    /* Without `whole_holes`, a source's holes fit the buffer. */
+    assert(piece.len <= piece.cap);
     bool hole = piece.kind == DC_SPAN_ZERO && piece.len == f->spares[0].cap;
     if (piece.kind == DC_SPAN_ZERO && !hole)
         memset(piece.buf, 0, (size_t)piece.len);
@@ -123,7 +134,10 @@ static enum dc_pull fill_spare(struct filter_digest *f, struct dc_err *err)
     return DC_PULL_SPAN;
 }
 
-/* All spares up, as far as it goes. Each turn takes a spare, or a slot, or a part of a spare. */
+/*
+ * Pulls into the spare buffers until upstream has to wait. The loop is bounded, because each
+ * iteration uses buffer space or a queue slot.
+ */
 static enum dc_pull refill_spares(struct filter_digest *f, struct dc_err *err)
 {
     enum dc_pull got = DC_PULL_SPAN;
@@ -149,7 +163,8 @@ static enum dc_pull kept_wait(struct filter_digest *f, struct dc_span *span, str
         f->held = f->n_spares = 0;
         return DC_PULL_END;
     }
-    if (digest_thread_ready(f->digest_thread)) /* meanwhile; else it signals the wakeup */
+    /* Hashing may have finished meanwhile. If not, the thread will signal the wakeup. */
+    if (digest_thread_ready(f->digest_thread))
         dc_wakeup_signal(&f->wakeup);
     return DC_PULL_WAIT;
 }
@@ -165,8 +180,8 @@ static enum dc_pull kept_pull(struct filter_digest *f, struct dc_span *span, str
         return DC_PULL_FAIL;
     *span = made;
     if (made.buf) {
-        spare_push(f, &borrowed); /* in the place of the one that goes back */
-    } else {                      /* a hole, which came without one */
+        spare_push(f, &borrowed); /* Keep the new buffer in exchange for the one returned. */
+    } else {                      /* A hole has no buffer, so return the caller's. */
         span->buf = borrowed.buf;
         span->cap = borrowed.cap;
     }
@@ -174,7 +189,7 @@ static enum dc_pull kept_pull(struct filter_digest *f, struct dc_span *span, str
     return refill_spares(f, err) == DC_PULL_FAIL ? DC_PULL_FAIL : DC_PULL_SPAN;
 }
 
-/* What is borrowed for this pull alone is hashed before it goes back. */
+/* Serves a pull whose buffer may not be kept, by hashing it synchronously. */
 static enum dc_pull pull_borrowed(struct filter_digest *f, struct dc_span *span,
                                   struct dc_err *err)
 {
@@ -200,7 +215,7 @@ static enum dc_pull digest_pull(struct dc_stage *st, struct dc_span *span, struc
 {
     struct filter_digest *f = (struct filter_digest *)st;
 
-    span->whole_holes = false; /* zeros are hashed as well, from the buffer */
+    span->whole_holes = false; /* Holes are hashed too, so take them one buffer at a time. */
     return span->keep ? kept_pull(f, span, err) : pull_borrowed(f, span, err);
 }
 
@@ -323,7 +338,7 @@ int dc_filter_digest_load(struct dc_stage *st, const void *state, size_t len, ui
 {
     struct filter_digest *f = digest_of(st);
 
-    assert(st->last != DC_PULL_FAIL); /* nothing of it is on its way through the thread */
+    assert(st->last != DC_PULL_FAIL);
     if (digest_thread_load(f->digest_thread, state, len, err) != 0)
         return -1;
     *ret_off = dc_digest_bytes(digest_thread_state(f->digest_thread));

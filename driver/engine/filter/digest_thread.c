@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* filter/digest_thread.c - a ring of pieces between its owner and the thread that computes. */
+/* filter/digest_thread.c - the hash thread and its ring of queued spans. */
 #include "filter/digest_thread.h"
 
 #include <assert.h>
@@ -9,37 +9,40 @@
 #include "base/system/thread.h"
 #include "decant/cleanup.h"
 
-/* Between two looks at whether to go on: 0.2 to 0.5 ms. */
+/* Bytes hashed between checks for cancellation, which takes 0.2 to 0.5 ms. */
 #define CHUNK (256 * DC_KIB)
-/* Holes are hashed from here. */
+/* Size of the zero buffer used to hash holes. */
 #define ZEROS (16 * DC_KIB)
 static const char zeros[ZEROS];
 
 struct piece {
     struct dc_span span;
-    uint64_t from, n;        /* bytes of it that are to be hashed */
-    struct dc_digest *after; /* the state behind it               */
+    uint64_t from, n;        /* Offset and length of the part of the span to hash. */
+    struct dc_digest *after; /* Digest state after this span. */
 };
 
 struct digest_thread {
-    /* The owner's. */
+    /* Managed by the calling thread. */
     struct dc_wakeup *wakeup;
     struct dc_threads thread;
-    uint64_t pos;            /* bytes hashed once all that was added is */
-    struct dc_digest *taken; /* the state behind what was taken         */
+    uint64_t pos;            /* Total bytes hashed or queued for hashing. */
+    struct dc_digest *taken; /* Digest state after the last span taken. */
 
-    /* Only the thread's while it has a piece to hash, else the owner's. */
+    /* Owned by the hash thread while it has work, and by the caller otherwise. */
     struct dc_digest *digest;
 
     struct piece *pieces;
     unsigned slots;
 
-    struct dc_monitor
-        monitor; /* of all below; held for counting, never for bytes. Only one of the two waits. */
-    /* Counts of pieces ever, each modulo slots; taken_n <= hashed_n <= added_n. */
+    /*
+     * Protects the fields below, and is never held while hashing. At most one of the two
+     * threads waits on it.
+     */
+    struct dc_monitor monitor;
+    /* Running totals, used modulo `slots` as indexes. taken_n <= hashed_n <= added_n. */
     uint64_t taken_n, hashed_n, added_n;
     bool busy, stop, quit;
-    bool owner_waits; /* the owner waits */
+    bool owner_waits; /* Signal the wakeup when the next span is hashed. */
     struct dc_err err;
 };
 
@@ -56,7 +59,7 @@ static bool is_stopped(struct digest_thread *h)
     return stop;
 }
 
-/* False: it has been told to stop, or failed. */
+/* Hashes one span. Returns false on error or cancellation. */
 static bool piece_hash(struct digest_thread *h, const struct piece *p, struct dc_err *err)
 {
     const char *data =
@@ -74,7 +77,7 @@ static bool piece_hash(struct digest_thread *h, const struct piece *p, struct dc
     return true;
 }
 
-/* The next piece, or NULL: no more are wanted. */
+/* Waits for the next span to hash. Returns NULL when the thread should exit. */
 static const struct piece *piece_wait(struct digest_thread *h)
 {
     const struct piece *p = NULL;
@@ -165,7 +168,7 @@ void digest_thread_free(struct digest_thread *h)
     free(h);
 }
 
-/* Only the owner changes these two. */
+/* No lock is needed, since only the calling thread changes these two counters. */
 unsigned digest_thread_room(const struct digest_thread *h)
 {
     return h->slots - (unsigned)(h->added_n - h->taken_n);
@@ -176,10 +179,10 @@ bool digest_thread_empty(const struct digest_thread *h)
     return h->added_n == h->taken_n;
 }
 
-/* Which bytes of the span continue those before it. */
+/* Selects the part of the span that extends the hashed prefix. */
 static void piece_cut(struct digest_thread *h, struct piece *p)
 {
-    uint64_t end = p->span.off + p->span.len; /* a stage's answer does not overflow */
+    uint64_t end = p->span.off + p->span.len; /* A stage never returns a span that overflows. */
 
     p->from = p->n = 0;
     if (p->span.off > h->pos || end <= h->pos)
@@ -194,7 +197,7 @@ void digest_thread_add(struct digest_thread *h, const struct dc_span *span)
     struct piece *p = piece_at(h, h->added_n);
 
     assert(digest_thread_room(h) > 0);
-    p->span = *span; /* free until it is counted: the thread does not look there */
+    p->span = *span; /* The thread ignores this slot until `added_n` is incremented. */
     piece_cut(h, p);
     dc_monitor_lock(&h->monitor);
     h->added_n++;
@@ -206,7 +209,7 @@ int digest_thread_pass(struct digest_thread *h, const struct dc_span *span, stru
 {
     struct piece *p = piece_at(h, h->added_n);
 
-    assert(digest_thread_empty(h)); /* so the thread waits, and leaves all to us */
+    assert(digest_thread_empty(h)); /* The hash thread is idle, so the digest is safe to use. */
     p->span = *span;
     piece_cut(h, p);
     if (!piece_hash(h, p, err))

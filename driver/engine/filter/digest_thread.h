@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * filter/digest_thread.h - a digest on a thread of its own, of pieces that stay where they are.
+ * filter/digest_thread.h - hashes buffers in a separate thread, without copying them.
  *
- * A queue: one owner adds pieces at one end and takes them, in the same order, at the other once
- * they are hashed; nothing is copied. What it has computed is known as of the piece that was
- * taken last, however far its thread is ahead.
+ * A single caller queues spans, and takes them back in the same order once they are hashed. The
+ * visible digest state always corresponds to the last span taken, however far ahead the thread
+ * is.
  */
 #pragma once
 #include <stdbool.h>
@@ -17,32 +17,40 @@
 struct digest_thread;
 
 /*
- * algorithm as in dc_digest_new(); slots: pieces at most. The thread inherits the signal mask and
- * signals the wakeup (borrowed) as digest_thread_ready() asks for it.
+ * Starts the thread, which inherits the signal mask. `algorithm` is as for dc_digest_new(), and
+ * `slots` is the queue's capacity. `wakeup` is borrowed. See digest_thread_ready() for when it
+ * is signalled.
  */
 int digest_thread_new(const char *algorithm, unsigned slots, struct dc_wakeup *wakeup,
                       struct digest_thread **ret, struct dc_err *err);
-/* The thread ends within a quarter of a megabyte. NULL is allowed. */
+/* Stops the thread, which hashes at most another 256 KiB, and frees it. Accepts NULL. */
 void digest_thread_free(struct digest_thread *h);
 
-unsigned digest_thread_room(const struct digest_thread *h); /* slots that are free */
-bool digest_thread_empty(const struct digest_thread *h);    /* nothing is to be taken */
+/* Returns the number of free queue slots. */
+unsigned digest_thread_room(const struct digest_thread *h);
+bool digest_thread_empty(const struct digest_thread *h);
 /*
- * The next piece. Of it is hashed what continues the bytes hashed before, from 0 on: what was
- * hashed once passes, and so does what lies behind a gap. ZERO spans count as zeros.
+ * Queues a span. Only bytes that directly extend the hashed prefix are hashed, so repeated data
+ * and data after a gap are ignored. Holes are hashed as zeros.
  */
 void digest_thread_add(struct digest_thread *h, const struct dc_span *span);
-/* The same at once, in this thread, and taken; only while it is empty. */
+/* Hashes a span synchronously in the calling thread. The queue must be empty. */
 int digest_thread_pass(struct digest_thread *h, const struct dc_span *span, struct dc_err *err);
-/* The oldest piece when it is hashed, else NULL, and the wakeup is signalled when it is. */
+/*
+ * Returns the oldest span if it has been hashed. Otherwise returns NULL, and signals the wakeup
+ * when it has.
+ */
 const struct dc_span *digest_thread_ready(struct digest_thread *h);
-/* What digest_thread_ready() has shown. */
+/* Dequeues the span returned by digest_thread_ready(). */
 int digest_thread_take(struct digest_thread *h, struct dc_span *ret, struct dc_err *err);
-/* All that was not taken: nobody looks at it any more, and it can be hashed again. */
+/*
+ * Discards all queued spans and rolls the digest back to the last one taken. The thread stops
+ * using their buffers.
+ */
 void digest_thread_drop(struct digest_thread *h);
 
-/* As of the piece that was taken last. */
+/* Returns the digest state after the last span taken. */
 const struct dc_digest *digest_thread_state(const struct digest_thread *h);
-/* Go on from a saved state (dc_digest_save()), while nothing was added. */
+/* Restores a state from dc_digest_save(). The queue must be empty. */
 int digest_thread_load(struct digest_thread *h, const void *state, size_t len,
                        struct dc_err *err);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* filter/early_reads.c - two XXH64 states for each range: as it was read, and as it is hashed. */
+/*
+ * filter/early_reads.c - two XXH64 states for each range: as it was read, and as it is hashed.
+ */
 #include "filter/early_reads.h"
 
 #include <stdlib.h>
@@ -9,11 +11,11 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-/* They take 6 MiB, and cover the tables of a qcow2 image with 16 TiB of data. */
+/* This many records take 6 MiB, and cover the tables of a qcow2 image with 16 TiB of data. */
 enum { READS_MOST = 32768 };
 
 struct early_read {
-    uint64_t from, compared, to; /* offsets in the source */
+    uint64_t from, compared, to; /* Source offsets: start, end of the compared part, end. */
     XXH64_state_t early, hashed;
 };
 

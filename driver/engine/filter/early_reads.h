@@ -2,27 +2,27 @@
 /*
  * filter/early_reads.h - extends a digest to ranges that were read before it reached them.
  *
- * The tables of an image are read first, and are hashed only when the whole file passes later. If
- * the source changes in between, the digest can be right although the tables were wrong. So each
- * early read is compared with the bytes that are hashed.
+ * The tables of an image are read first, and are hashed only when the whole file passes later.
+ * If the source changes in between, the digest can be right although the tables were wrong. So
+ * each early read is compared with the bytes that are hashed.
  */
 #pragma once
 #include "decant/stage.h"
 
-/* Begins as zeros. */
+/* Initialize to zero. */
 struct early_reads {
     struct early_read *items;
     size_t count, capacity;
-    size_t first_open; /* the digest has passed all items before this one */
+    size_t first_open; /* The digest has passed all items before this index. */
     bool is_sorted;
     bool differs;
-    bool is_incomplete; /* a read is missing from the items */
+    bool is_incomplete; /* The list was full, so at least one read was not recorded. */
 };
 
-/* Remember a span that may be read again. DC_NO_MEMORY. */
+/* Records the hash of a span that may be read again. Fails with DC_NO_MEMORY. */
 int early_reads_add(struct early_reads *reads, const struct dc_span *span, struct dc_err *err);
-/* Compare a span that is hashed; this may set `differs`. */
+/* Compares a span being hashed with the recorded reads, and sets `differs` on a mismatch. */
 void early_reads_compare(struct early_reads *reads, const struct dc_span *span);
-/* The digest starts over, and will pass all items again. */
+/* Resets the comparison when the digest restarts from offset 0. */
 void early_reads_rewind(struct early_reads *reads);
 void early_reads_done(struct early_reads *reads);

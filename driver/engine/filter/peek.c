@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* filter/peek.c - hold the first bytes for those who must know them before the rest. */
+/* filter/peek.c - buffers the start of a stream for inspection, then replays it. */
 #include <assert.h>
 #include <string.h>
 
@@ -9,7 +9,7 @@
 
 struct filter_peek {
     struct dc_stage st;
-    size_t want, have, given; /* bytes of head: asked for, held, let pass */
+    size_t want, have, given; /* Bytes of `head` requested, buffered and delivered. */
     bool ended;
     char head[];
 };
@@ -45,7 +45,7 @@ static enum dc_pull peek_pull(struct dc_stage *st, struct dc_span *span, struct 
     size_t left = f->have - f->given;
 
     if (left == 0)
-        return dc_stage_pull(st->up, span, err); /* its offsets are ours */
+        return dc_stage_pull(st->up, span, err);
 
     span->kind = DC_SPAN_DATA;
     span->off = f->given;
@@ -59,7 +59,8 @@ static int peek_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_
 {
     struct filter_peek *f = (struct filter_peek *)st;
 
-    f->given = f->have; /* the head is not used again: the source brings it anew */
+    /* Discard the buffered bytes. The source delivers them again if needed. */
+    f->given = f->have;
     return dc_stage_seek(st->up, off, len, err);
 }
 

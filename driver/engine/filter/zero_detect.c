@@ -11,23 +11,26 @@ struct filter_zero {
     struct dc_stage st;
     size_t granule;
     /*
-     * What follows the first run of a mixed block. The buffer it came in goes back with that run,
-     * so it is moved here; blocks of one kind, most of them, are never copied. While it is handed
-     * on, what is borrowed carries it and does not reach the stage above.
+     * The remainder of a block that mixes data and zeros. It is copied here because the block's
+     * buffer is returned with the first run. Most blocks are uniform and are never copied.
+     * Pulls are served from here, without going upstream, until it is empty.
      */
     char *rest;
-    size_t at, len; /* bytes of rest given, and held */
-    uint64_t off;   /* of rest[at] in the volume     */
+    size_t at, len; /* Bytes of `rest` delivered and stored. */
+    uint64_t off;   /* Volume offset of `rest[at]`. */
 };
 
-/* How many of the first bytes are of one kind, and of which. off is where p[0] lies. */
+/*
+ * Returns the length of the leading run of zeros or data, and its kind in `*ret`. `off` is the
+ * volume offset of `p`.
+ */
 static size_t zero_run(const struct filter_zero *f, const char *p, size_t len, uint64_t off,
                        enum dc_span_kind *ret)
 {
     size_t run = 0;
 
     while (run < len) {
-        /* To the next multiple of the granule, or to the end of what there is. */
+        /* Advance to the next granule boundary, or to the end of the buffer. */
         size_t step = f->granule - (size_t)((off + run) & (f->granule - 1));
         step = DC_MIN(step, len - run);
         enum dc_span_kind kind = dc_all_zero(p + run, step) ? DC_SPAN_ZERO : DC_SPAN_DATA;
