@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sink/content_checksum.c - a checksum of what a volume holds, which does not ask in what order it was written.
+ * sink/content_checksum.c - a checksum of a volume's content that is independent of write
+ * order.
  */
 #include "sink/content_checksum.h"
 
@@ -10,13 +11,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Compiled in here: no library at run time, and its state may live on the stack. */
+/* Inline xxHash, which avoids a runtime dependency and allows its state on the stack. */
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
 #include "base/num.h"
 
-static const char zeros[4096]; /* what a short block goes on with, piece by piece */
+static const char zeros[4096]; /* Padding for a short block. */
 
 static void sum_count(struct dc_sum *sum, XXH128_hash_t h)
 {
@@ -25,12 +26,12 @@ static void sum_count(struct dc_sum *sum, XXH128_hash_t h)
     sum->hi += h.high64 + carry;
 }
 
-/* As a whole block that ends in zeros would be. */
+/* Hashes a short block as if it were padded with zeros. */
 static XXH128_hash_t short_block(const char *data, size_t len, uint32_t block, uint64_t off)
 {
     XXH3_state_t state;
 
-    XXH3_INITSTATE(&state); /* else a reset looks at what is there */
+    XXH3_INITSTATE(&state); /* The reset would otherwise read uninitialized memory. */
     (void)XXH3_128bits_reset_withSeed(&state, off);
     (void)XXH3_128bits_update(&state, data, len);
     for (size_t left = block - len; left > 0;) {

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sink/content_checksum.h - a checksum of what a volume holds, which does not ask in what order it was written.
+ * sink/content_checksum.h - a checksum of a volume's content that is independent of write
+ * order.
  *
- * Per block XXH3_128 of its bytes, seeded with its offset, and the sum of these mod 2^128. A block
- * of zeros counts nothing: ranges that are zeroed need no work, and neither do those that nobody
- * writes. Pieces may be added in any order and partition into whole blocks, each block once. It
- * finds what goes wrong by itself, not what somebody has made to look right.
+ * The checksum is the sum, modulo 2^128, of each block's XXH3_128 hash seeded with its offset.
+ * Zero blocks contribute nothing, so zeroed and unwritten ranges need no work. Whole blocks may
+ * be added in any order and grouping, each exactly once. This detects accidental corruption,
+ * but not tampering.
  *
- * A plain value: it may be copied, stored, and added up over threads and runs.
+ * A checksum is a plain value that can be copied, stored and merged across threads and runs.
  */
 #pragma once
 #include <stdbool.h>
@@ -15,24 +16,27 @@
 #include <stdint.h>
 
 struct dc_sum {
-    uint64_t lo, hi; /* both 0: nothing but zeros */
+    uint64_t lo, hi; /* Both are 0 for all-zero content. */
 };
 
 /*
- * Add len bytes that are at off, a multiple of block. The last block of a volume may be short: it
- * counts as if it went on with zeros. block: the sink's, the same for all that is compared.
+ * Adds `len` bytes at `off`, which must be a multiple of `block`. A short final block is padded
+ * with zeros. Checksums can only be compared if they use the same block size.
  */
 void dc_sum_add(struct dc_sum *sum, uint64_t off, const void *data, size_t len, uint32_t block);
-/* Add what another one has counted. */
+/* Adds the blocks covered by `other` to `sum`. */
 void dc_sum_merge(struct dc_sum *sum, const struct dc_sum *other);
 bool dc_sum_same(const struct dc_sum *a, const struct dc_sum *b);
 
-#define DC_SUM_TEXT 33 /* digits and the NUL */
+#define DC_SUM_TEXT 33 /* 32 hexadecimal digits and a NUL. */
 const char *dc_sum_text(const struct dc_sum *sum, char ret[DC_SUM_TEXT]);
-/* False unless text is what dc_sum_text() writes. */
+/* Parses the output of dc_sum_text(). Returns false if it is malformed. */
 bool dc_sum_parse(const char *text, struct dc_sum *ret);
 
-/* A sum that is kept. Two can be compared only if their blocks have one size. */
+/*
+ * A stored checksum with its block size. Only checksums with the same block size are
+ * comparable.
+ */
 struct dc_content_sum {
     uint32_t block;
     struct dc_sum sum;

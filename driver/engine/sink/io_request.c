@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sink/io_request.c - what a completion means. A table of results tests every branch. */
+/* sink/io_request.c - plans write and zeroing requests, and interprets their results. */
 #include "sink/io_request.h"
 
 #include <errno.h>
@@ -14,20 +14,22 @@
 #include "sink/target.h"
 
 /*
- * One request may not keep the kernel busy for long: a cancel waits for it, and where the device
- * knows no zeroing the kernel writes them (64 MiB: half a second on a disk). Where there is nothing
- * to write, terabytes are a matter of requests: they grow as long as each is over at once.
+ * Zeroing requests must be short, because cancellation waits for them and the kernel may have
+ * to write the zeros (half a second for 64 MiB on a disk). Where zeroing is cheap, the number
+ * of requests dominates, so they grow as long as they complete quickly.
  */
 #define ZERO_FAST_NS (10 * DC_NS_PER_S / 1000)
 #define ZERO_SLOW_NS (200 * DC_NS_PER_S / 1000)
 
-/* Signals and a short lack of memory pass with a few. Any more would only spin. */
+/*
+ * Retry limit for EINTR and EAGAIN. Signals and brief memory pressure need only a few retries.
+ */
 #define REFUSALS_MAX 100u
 
 /*
- * A region is dense after 1 MiB of data, if that is over a ninth of what was read. Each further
- * byte of data then saves reading 16, so reads and writes add up to about 1.1 times the size
- * at most.
+ * A region counts as dense once reads have found 1 MiB of data and data makes up over a ninth
+ * of what was read. For each further byte of data found, 16 bytes are zeroed without reading.
+ * Total I/O thus stays within about 1.1 times the size.
  */
 #define DATA_WEIGHT 8u
 #define DENSE_SCORE (DATA_WEIGHT * DC_MIB)
@@ -53,7 +55,10 @@ uint64_t io_request_bytes(const struct io_request *s, uint64_t buf_bytes)
     return DC_MIN(s->len - s->done, most);
 }
 
-/* Thin devices may give space back for ZERO_RANGE, too. */
+/*
+ * A preallocated device gets explicit writes, because thin devices may also deallocate on
+ * FALLOC_FL_ZERO_RANGE.
+ */
 enum io_request_how io_request_first_way(const struct dc_target *t)
 {
     if (!t->keep_space)
@@ -66,7 +71,7 @@ enum io_request_how io_request_next_way(const struct io_request *s)
     return s->how == IO_PUNCH && s->chunk == 0 ? IO_ZERO_RANGE : IO_WRITE_ZEROS;
 }
 
-/* --- Zeros by hand --- */
+/* --- Zeroing with reads and writes --- */
 
 void io_request_plan_edges(struct io_request *s)
 {
@@ -83,7 +88,10 @@ static void plan_write(struct io_request *s, uint64_t end)
     memset(io_request_from(s), 0, (size_t)(end - s->done));
 }
 
-/* Of what was read: where the run ends that begins at `at` and is zero, or is not. */
+/*
+ * Returns where the run of zeros (or of data, if `zero` is false) that starts at `at` ends in
+ * the read buffer.
+ */
 static uint64_t find_run_end(const struct io_request *s, uint64_t at, bool zero)
 {
     while (at < s->buf_end) {
@@ -114,7 +122,11 @@ static void survey_read(const struct io_request *s)
         v->blind_bytes += BLIND_RATIO * data;
 }
 
-/* A write in the middle of a chunk could uncover old data in the part that was read as zeros. */
+/*
+ * Decides whether to zero the next piece without reading it. That may only start at a chunk
+ * boundary, because a write in mid-chunk could expose old data in the part already read as
+ * zeros.
+ */
 static bool take_blind_piece(struct io_request *s)
 {
     const uint64_t len = s->buf_end - s->buf_at;
@@ -126,12 +138,15 @@ static bool take_blind_piece(struct io_request *s)
     return s->is_blind;
 }
 
-/* The buffer has nothing more to say: it stands for the next piece, which is on one side of a chunk's border. */
+/*
+ * Selects the next piece to zero once the buffer is processed. A piece never mixes whole and
+ * partial chunks.
+ */
 static void plan_piece(struct io_request *s, uint64_t buf_bytes)
 {
     const uint64_t at = s->off + s->done, end = s->off + s->len;
-    uint64_t first = end,
-             last = end; /* of the whole chunks; their size need not be a power of two */
+    /* Bounds of the whole chunks. The chunk size need not be a power of two. */
+    uint64_t first = end, last = end;
 
     if (s->chunk > 0) {
         first = DC_MIN(s->off + (s->chunk - s->off % s->chunk) % s->chunk, end);
@@ -155,7 +170,10 @@ void io_request_plan_zeros(struct io_request *s, uint64_t buf_bytes)
         plan_write(s, find_run_end(s, s->done, false));
 }
 
-/* What cannot be read is written: dm-integrity refuses sectors that were never written. */
+/*
+ * Handles a read result. Unreadable ranges are overwritten, because dm-integrity fails reads of
+ * sectors that were never written.
+ */
 static void take_read(struct io_request *s, bool complete)
 {
     if (!complete) {
@@ -255,7 +273,11 @@ enum io_request_next io_request_advance(struct io_request *s, int res, uint64_t 
         take_read(s, res > 0 && (uint64_t)res == requested);
     else if (by_range ? res != 0 : res <= 0)
         return slot_fail(s, res, requested, err);
-    else /* Short writes go on, to the end or to the reason: a full file system writes what fits. */
+    else
+        /*
+         * Continue after a short write. A full file system reports its error only on the next
+         * write.
+         */
         s->done += by_range ? requested : (uint64_t)res;
     if (s->how == IO_WRITE_ZEROS && s->done == s->zeros_end)
         s->done = find_run_end(s, s->done, true);

@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sink/io_request.h - one request to the kernel, and what its completion means. Pure, but for io_request_run().
+ * sink/io_request.h - plans write and zeroing requests, and interprets their results. Only
+ * io_request_run() does I/O.
  *
- * A device that cannot zero by command is read, and only what is not zero is written: a thin volume stays thin. Only whole
- * chunks are treated so. A thin pool that does not clear new chunks (lvcreate --zero n) shows zeros until the first
- * write into a chunk, and old data in the rest of it from then on; so zeros that share a chunk with anything else are written.
+ * If a device has no zeroing command, it is read first and only nonzero areas are overwritten,
+ * so that a thin volume stays thin. This applies only to whole allocation chunks. A thin pool
+ * that does not clear new chunks (lvcreate --zero n) returns zeros until the first write to a
+ * chunk, and then exposes old data in the rest of it. Zeros in a partial chunk are therefore
+ * always written.
  *
- * Reading is wasted where most of it finds data. There, only samples are read: struct io_survey.
+ * Reading first is wasteful where most reads find data, so such regions are only sampled (see
+ * `io_survey`).
  *
- * Edges are also written where a device zeroes by command, but discards in large granules: some
- * acknowledge the command for a part of a granule, and keep the old data.
+ * Partial chunks are also written on devices that have a zeroing command but a large discard
+ * granularity, because some acknowledge the command for a partial granule and keep the old
+ * data.
  */
 #pragma once
 #include <stdbool.h>
@@ -19,20 +24,20 @@
 #include "decant/err.h"
 #include "sink/target.h"
 
-/* How zeros are made: the first way that the target knows. In this order. */
+/* The operation to perform. The zeroing methods are in order of preference. */
 enum io_request_how {
-    IO_WRITE,       /* data, from the request's buffer                          */
-    IO_PUNCH,       /* zeros by giving the space back: thin volumes stay thin */
-    IO_ZERO_RANGE,  /* zeros without a transfer                              */
-    IO_WRITE_ZEROS, /* zeros from the request's buffer                          */
-    IO_READ,        /* into the request's buffer: where zeros have to be written */
-    IO_FLUSH,       /* no bytes: what is written becomes durable             */
+    IO_WRITE,       /* Write data from the request's buffer. */
+    IO_PUNCH,       /* Zero by deallocating, so that thin volumes stay thin. */
+    IO_ZERO_RANGE,  /* Zero without transferring data. */
+    IO_WRITE_ZEROS, /* Write zeros from the request's buffer. */
+    IO_READ,        /* Read, to find out which parts need zeroing. */
+    IO_FLUSH,       /* Make earlier writes durable. */
 };
 
-/* What the requests of one thread have found where they read before zeroing. */
+/* Per-thread statistics that decide whether reading before zeroing is worthwhile. */
 struct io_survey {
-    uint64_t score;       /* Data raises it, and zeros lower it. */
-    uint64_t blind_bytes; /* So many zeros are written before the next read. */
+    uint64_t score;       /* Rises when reads find data, and falls when they find zeros. */
+    uint64_t blind_bytes; /* Bytes to zero without reading first. */
 };
 
 static inline struct io_survey io_survey_begin(const struct dc_target *t)
@@ -42,87 +47,96 @@ static inline struct io_survey io_survey_begin(const struct dc_target *t)
 
 struct io_request {
     struct io_request *next;
-    struct dc_link link; /* on its way to a thread, and back */
+    struct dc_link link; /* For the queues to and from the write threads. */
     void *buf;
-    unsigned index; /* of buf among the registered ones    */
-    bool borrowed;  /* the buffer is with the fill          */
-    unsigned holds; /* of others, who write from buf too    */
-    bool resting;   /* it would be free, but for the holds  */
+    unsigned index; /* Index of `buf` among io_uring's registered buffers. */
+    bool borrowed;  /* The buffer is lent to the fill. */
+    unsigned holds; /* References from other sinks that write from `buf`. */
+    bool resting;   /* The request is finished, and is freed when `holds` reaches 0. */
     enum io_request_how how;
-    int res;                  /* count or -errno, on the way home from a thread */
-    uint64_t off, len, done;  /* bytes; done of len are home */
-    uint64_t zero_most;       /* bytes that one request may zero without a transfer */
-    uint32_t chunk;           /* of a device, see dc_target; 0: a file, which is not read */
-    bool punches_chunks;      /* PUNCH is for whole chunks, and the edges are written */
-    unsigned refusals;        /* results in a row that have moved nothing */
-    uint64_t buf_at, buf_end; /* READ, WRITE_ZEROS: the bytes of len that buf stands for */
-    uint64_t zeros_end;       /* WRITE_ZEROS: of these, where the ones end that are written */
-    struct io_survey *survey; /* NULL: all whole chunks are read */
-    bool is_blind;            /* the latest piece was written without a read */
-    uint64_t ready_ns;        /* since when the request waits or is at work         */
+    int res;                 /* Result from a write thread: a byte count or -errno. */
+    uint64_t off, len, done; /* Target offset, length and bytes completed. */
+    uint64_t zero_most;      /* Maximum length of one fallocate() call. */
+    /*
+     * The device's allocation unit. If 0, as for files, the target is not read before zeroing.
+     */
+    uint32_t chunk;
+    bool punches_chunks; /* Deallocate only whole chunks, and write zeros to partial ones. */
+    unsigned refusals;   /* Consecutive retries without progress. */
+    /* When zeroing through the buffer: the range that `buf` represents, relative to `off`. */
+    uint64_t buf_at, buf_end;
+    uint64_t zeros_end; /* For IO_WRITE_ZEROS: end of the current write, relative to `off`. */
+    struct io_survey *survey; /* If NULL, every whole chunk is read before zeroing. */
+    bool is_blind;            /* The last piece was zeroed without being read first. */
+    uint64_t ready_ns;        /* When the request was queued. */
 };
 
 enum io_request_next {
     IO_DONE,
-    IO_RESUBMIT, /* the rest of it                                       */
-    IO_DEGRADE,  /* the target does not know this way: try the next one  */
-    IO_FAILED,   /* *err says why                                        */
+    IO_RESUBMIT, /* Submit the remainder. */
+    IO_DEGRADE,  /* The zeroing method is unsupported. Try the next one. */
+    IO_FAILED,   /* The reason is in `*err`. */
 };
 
-/* Bytes to zero at once, at first and at most: see io_request_zero_pace(). */
+/* Initial and maximum size of a zeroing request. See io_request_zero_pace(). */
 #define IO_ZERO_FIRST (64ull << 20)
 #define IO_ZERO_MOST  (4ull << 30)
 
-/* What the next request may zero when one for so many bytes has taken so long. */
+/* Returns the size for the next zeroing request, given that `bytes` took `took_ns`. */
 uint64_t io_request_zero_pace(uint64_t bytes, uint64_t took_ns);
 
-/* How many bytes of it the next request is for. */
+/* Returns the length of the request's next operation. */
 uint64_t io_request_bytes(const struct io_request *s, uint64_t buf_bytes);
 
-/* Whether a result of fallocate(2) says that the target, or its server, does not do this. */
+/* Returns true if a fallocate() result means that the target does not support the operation. */
 bool io_request_is_unsupported(int res);
 /*
- * Whether a request with this result is made again, which is counted. EINVAL: without O_DIRECT.
+ * Returns true if the result is worth a retry, and counts it in `*refusals`. After EINVAL, the
+ * caller should retry without O_DIRECT.
  */
 bool io_request_may_repeat(unsigned *refusals, int res);
 
-/* What a result means, apart from asking for it. */
+/* Applies an operation's result to the request, and returns what to do next. */
 enum io_request_next io_request_advance(struct io_request *s, int res, uint64_t requested,
                                         struct dc_err *err);
 
-/* How zeros get onto this target, until it refuses. */
+/* Returns the preferred zeroing method for the target. */
 enum io_request_how io_request_first_way(const struct dc_target *t);
-/* After DEGRADE. Devices skip ZERO_RANGE, for which Linux writes all zeros where PUNCH is refused (block/fops.c). */
+/*
+ * Returns the zeroing method to try after IO_DEGRADE. Devices skip IO_ZERO_RANGE, because Linux
+ * writes out all the zeros if it cannot punch holes (block/fops.c).
+ */
 enum io_request_how io_request_next_way(const struct io_request *s);
 
 /*
- * Before each request of zeros: with punches_chunks, choose between an edge and whole chunks.
+ * If `punches_chunks` is set, selects hole punching for whole chunks or a write for a partial
+ * one. Call before each zeroing operation.
  */
 void io_request_plan_edges(struct io_request *s);
 
-/* Whether these zeros need the request's buffer. */
+/* Returns true if the current zeroing method needs the request's buffer. */
 static inline bool io_request_zeros_by_hand(const struct io_request *s)
 {
     return s->how == IO_WRITE_ZEROS || s->how == IO_READ;
 }
 
 /*
- * Before each request for such zeros: choose between READ and WRITE_ZEROS, and clear the buffer for the latter.
- * buf_end and zeros_end are 0 for the first.
+ * Chooses between IO_READ and IO_WRITE_ZEROS, and clears the buffer for a write. Call before
+ * each zeroing operation that uses the buffer. `buf_end` and `zeros_end` must initially be 0.
  */
 void io_request_plan_zeros(struct io_request *s, uint64_t buf_bytes);
 
-/* Where in the buffer the next request begins. */
+/* Returns the buffer address for the next operation. */
 static inline void *io_request_from(const struct io_request *s)
 {
     return (char *)s->buf + s->done - (s->how == IO_WRITE ? 0 : s->buf_at);
 }
 
-/* Make the next request, and wait for it: a count, or -errno. */
+/* Performs the next operation with a blocking system call. Returns a byte count or -errno. */
 int io_request_run(const struct io_request *s, int fd, uint64_t buf_bytes);
 
-/* fallocate(2)'s mode for PUNCH and ZERO_RANGE. */
+/* Returns the fallocate() mode for IO_PUNCH or IO_ZERO_RANGE. */
 int io_request_fallocate_mode(const struct io_request *s);
 
-/* NO_SPACE or DEVICE, for an errno of the target's. */
+/* Maps an errno from the target to DC_NO_SPACE or DC_DEVICE. */
 enum dc_err_kind io_request_err_kind(int sys);

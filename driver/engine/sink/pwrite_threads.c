@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sink/pwrite_threads.c - a target behind a few threads and pwrite(2), where io_uring is forbidden.
+ * sink/pwrite_threads.c - a sink that uses threads and pwrite() where io_uring is unavailable.
  *
- *   submit: ready -> todo    a thread: todo -> kernel -> done    reap: done -> free
+ *   submit: ready -> todo    thread: todo -> kernel -> done    reap: done -> free
  *
- * Only the slots in the two queues cross threads. The eventfd is written when `done` stops being
- * empty; reap drains the eventfd before it empties that queue.
+ * Only the requests in the two queues are shared between threads. The eventfd is signalled when
+ * `done` becomes non-empty, so reaping drains the eventfd before the queue.
  */
 #include <errno.h>
 #include <sys/eventfd.h>
@@ -14,12 +14,12 @@
 #include "decant/cleanup.h"
 #include "sink/write_buffers.h"
 
-enum {
-    THREADS = 4
-}; /* requests of 1 MiB, four at once: what a ring reaches, and a disk needs */
+/* Four concurrent 1 MiB writes keep a disk busy and match io_uring's throughput. */
+enum { THREADS = 4 };
 
 struct sink_threads {
-    struct write_buffers w; /* the owner's; the threads read what is set when they start */
+    /* Owned by the caller's thread. The write threads read only fields that never change. */
+    struct write_buffers w;
     struct dc_threads threads;
     struct dc_channel todo, done;
 };
@@ -41,13 +41,13 @@ static void run_requests(void *arg, unsigned index)
         struct io_request *s = dc_container_of(link, struct io_request, link);
 
         s->res = io_request_run(s, t->w.target, t->w.slot_bytes);
+        /* Fails only if the counter is full, in which case a wakeup is already pending. */
         if (dc_channel_put(&t->done, link))
-            (void)eventfd_write(t->w.k.fd,
-                                1); /* fails only when full, and then the owner is awake */
+            (void)eventfd_write(t->w.k.fd, 1);
     }
 }
 
-/* --- In the owner's thread --- */
+/* --- In the caller's thread --- */
 
 static int threads_submit(struct dc_sink *k, struct dc_err *err)
 {
@@ -68,7 +68,7 @@ static int threads_reap(struct dc_sink *k, struct dc_err *err)
     struct dc_link *link;
     eventfd_t count;
 
-    (void)eventfd_read(k->fd, &count); /* EAGAIN: nothing new; the queue decides */
+    (void)eventfd_read(k->fd, &count); /* Ignore EAGAIN and check the queue anyway. */
     while ((link = dc_channel_poll(&t->done))) {
         struct io_request *s = dc_container_of(link, struct io_request, link);
 
@@ -77,7 +77,7 @@ static int threads_reap(struct dc_sink *k, struct dc_err *err)
     return write_buffers_reaped(&t->w, failed_before, err);
 }
 
-/* What no thread has begun is dropped; what one has begun is waited for. */
+/* Drops queued requests and waits for running ones. */
 static void threads_close(struct dc_sink *k)
 {
     struct sink_threads *t = threads_of(k);

@@ -13,7 +13,7 @@
 #include "base/system/thread.h"
 #include "decant/cleanup.h"
 
-enum { THREADS = 4, ALIGN = 4096 }; /* O_DIRECT wants the address aligned as well */
+enum { THREADS = 4, ALIGN = 4096 }; /* O_DIRECT requires aligned buffers. */
 #define BUFFER_MAX DC_MIB
 #define BUFFER_MIN (16 * DC_KIB)
 
@@ -22,7 +22,7 @@ struct dc_readback {
     struct dc_readback_events ev;
     struct dc_loop_work ended;
     struct dc_sum want;
-    int fd; /* borrowed */
+    int fd; /* Owned by the target. */
     bool device;
     uint32_t block;
     uint64_t bytes;
@@ -33,18 +33,18 @@ struct dc_readback {
     atomic_uint_fast64_t read;
     atomic_bool cancelled;
 
-    pthread_mutex_t lock; /* all below */
-    bool prepared;        /* the page cache has been dropped                     */
-    bool no_map;          /* the file system does not tell where the holes are   */
-    uint64_t next;        /* to be read, a multiple of block                     */
-    uint64_t data_to;     /* no hole before it                                   */
+    pthread_mutex_t lock; /* Protects the fields below. */
+    bool prepared;        /* The page cache has been dropped. */
+    bool no_map;          /* The file system cannot report holes. */
+    uint64_t next;        /* Next offset to read, a multiple of `block`. */
+    uint64_t data_to;     /* End of the current data extent. */
     struct dc_sum sum;
-    struct dc_err err; /* the first failure ends all threads */
+    struct dc_err err; /* The first error, which stops all threads. */
 };
 
-/* --- In the threads; the first ones under the lock --- */
+/* --- In the read threads. cache_drop() and holes_skip() need the lock. --- */
 
-/* Written through the page cache: only what is dropped from it comes back from the device. */
+/* Without O_DIRECT, flushes and drops the page cache so that reads reach the device. */
 static int cache_drop(struct dc_readback *rb)
 {
     rb->prepared = true;
@@ -52,11 +52,11 @@ static int cache_drop(struct dc_readback *rb)
         return 0;
     if (fdatasync(rb->fd) != 0)
         return dc_fail(&rb->err, DC_DEVICE, errno, "flush before reading back");
-    (void)posix_fadvise(rb->fd, 0, 0, POSIX_FADV_DONTNEED); /* a hint: it may do nothing */
+    (void)posix_fadvise(rb->fd, 0, 0, POSIX_FADV_DONTNEED); /* Best effort. */
     return 0;
 }
 
-/* Move on to where the next data is. Not on devices: what they give back is what counts. */
+/* Advances to the next data extent of a file. Devices are read in full. */
 static void holes_skip(struct dc_readback *rb)
 {
     uint64_t from = rb->next;
@@ -71,7 +71,7 @@ static void holes_skip(struct dc_readback *rb)
     int sys = errno;
     off_t hole = data < 0 ? -1 : lseek(rb->fd, data, SEEK_HOLE);
     if (data < 0 && sys == ENXIO) {
-        rb->next = rb->bytes; /* nothing but a hole, or the end of the file */
+        rb->next = rb->bytes; /* No data remains in the file. */
     } else if (hole < 0) {
         rb->no_map = true;
         rb->data_to = rb->bytes;
@@ -85,7 +85,7 @@ static void holes_skip(struct dc_readback *rb)
     atomic_fetch_add(&rb->read, rb->next - from);
 }
 
-/* The next piece: at *ret_off, so many bytes; 0: there is none for this thread. */
+/* Claims the next range to read. Returns its length, or 0 if the thread should stop. */
 static size_t piece_take(struct dc_readback *rb, uint64_t *ret_off)
 {
     size_t n = 0;
@@ -104,7 +104,7 @@ static size_t piece_take(struct dc_readback *rb, uint64_t *ret_off)
     return n;
 }
 
-/* Read whole blocks; fewer bytes only where a file ends. */
+/* Reads whole blocks. The result is short only at the end of a file. */
 static int piece_read(const struct dc_readback *rb, char *buf, uint64_t off, size_t len,
                       size_t *ret, struct dc_err *err)
 {
@@ -125,7 +125,7 @@ static int piece_read(const struct dc_readback *rb, char *buf, uint64_t off, siz
             break;
         got += (size_t)n;
     }
-    *ret = DC_MIN(got, len); /* what is behind the image in its last block is not part of it */
+    *ret = DC_MIN(got, len); /* Ignore the part of the last block beyond the image. */
     return 0;
 }
 
@@ -195,7 +195,7 @@ static int sums_compare(const struct dc_readback *rb, struct dc_err *err)
                    rb->bytes, dc_sum_text(&rb->sum, got), dc_sum_text(&rb->want, want));
 }
 
-/* Posted by the last thread. */
+/* Runs on the event loop after the last thread has finished. */
 static void readback_ended(struct dc_loop_work *work)
 {
     struct dc_readback *rb = dc_container_of(work, struct dc_readback, ended);

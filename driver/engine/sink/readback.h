@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sink/readback.h - read back what was written, and compare its checksum.
+ * sink/readback.h - reads the target back and verifies its checksum.
  *
- * From the device, not from the page cache: with O_DIRECT where the target is open so. Elsewhere
- * what is cached is flushed and dropped first; what the kernel does not drop (a file in memory,
- * pages that others use) is read from there.
+ * Reads bypass the page cache if the target uses O_DIRECT. Otherwise the cache is flushed and
+ * dropped first, although the kernel may keep some pages (tmpfs files, or pages used by
+ * others).
  *
- * In a few threads of its own with a buffer each; holes of files are skipped. Everything below
- * belongs to the loop's thread.
+ * Several threads read with one buffer each, skipping holes in files. Call these functions only
+ * from the event loop's thread.
  */
 #pragma once
 #include "net/loop.h"
@@ -18,23 +18,24 @@ struct dc_readback;
 
 struct dc_readback_events {
     /*
-     * Required. Exactly once, from the loop: DC_OK; DC_DEVICE when it differs or cannot be read;
-     * DC_CANCELLED. The read-back is freed already, and nobody uses the target any more.
+     * Required. Called exactly once on the event loop, with DC_OK, DC_DEVICE (mismatch or read
+     * error) or DC_CANCELLED. By then the read-back is freed and has stopped using the target.
      */
     void (*done)(void *arg, const struct dc_err *err);
     void *arg;
 };
 
 /*
- * Read [0, bytes) of a target that is not written meanwhile and stays open until done(). A file
- * may still be shorter: what it lacks reads as zeros. memory_bytes: for all buffers, 64 KiB at
- * least; more than 4 MiB are not used. DC_NO_MEMORY, DC_EXHAUSTED.
+ * Starts verifying the first `bytes` of the target against `want`. The target must stay open
+ * and unmodified until `done` is called. A shorter file is treated as padded with zeros. The
+ * buffers take `memory_bytes`, clamped to between 64 KiB and 4 MiB. Fails with DC_NO_MEMORY or
+ * DC_EXHAUSTED.
  */
 int dc_readback_start(struct dc_loop *loop, const struct dc_target *target, uint64_t bytes,
                       uint64_t memory_bytes, const struct dc_sum *want,
                       const struct dc_readback_events *events, struct dc_readback **ret,
                       struct dc_err *err);
-/* Bytes that have been read so far; holes count. */
+/* Returns the bytes verified so far, including holes. */
 uint64_t dc_readback_bytes(const struct dc_readback *rb);
-/* Ask it to end: done() comes once the reads that are under way are home. */
+/* Requests cancellation. `done` is called when the running reads have completed. */
 void dc_readback_cancel(struct dc_readback *rb);

@@ -30,12 +30,15 @@ static int open_auto(const struct dc_target *target, const struct dc_sink_option
 
     if (dc_sink_uring_open(target, options, ret, &why) == 0)
         return 0;
-    if (!dc_broker()) /* else the parent has */
+    if (!dc_broker()) /* In the sandbox, the parent has already logged this. */
         dc_sink_log_fallback(why.msg);
     return dc_sink_threads_open(target, options, ret, err);
 }
 
-/* Asked for by name: it is the target that cannot be written, not the image that is refused. */
+/*
+ * Opens an explicitly requested io_uring sink. Reports DC_DEVICE instead of DC_UNSUPPORTED,
+ * which would blame the image.
+ */
 static int open_uring(const struct dc_target *target, const struct dc_sink_options *options,
                       struct dc_sink **ret, struct dc_err *err)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sink/target.c - what is written: a block device or a regular file, opened alone. */
+/* sink/target.c - opens a block device or regular file exclusively as the target of a fill. */
 #include "sink/target.h"
 
 #include <dirent.h>
@@ -25,12 +25,13 @@
 #include "decant/fill.h"
 #include "sink/io_request.h"
 
-/* --- A block device: alone, and without the page cache --- */
+/* --- Block devices --- */
 
 enum {
-    GRANULE_MAX = 1024 * 1024, /* the largest buffer: zeros are looked for inside one */
+    /* The largest buffer size, since zeros are detected within one buffer. */
+    GRANULE_MAX = 1024 * 1024,
     PAGE = 4096,
-    EDGE_MAX = 16 * 1024 * 1024, /* zeros that may be written at each end of a hole */
+    EDGE_MAX = 16 * 1024 * 1024, /* Maximum zeros to write explicitly at each end of a hole. */
 };
 
 static uint64_t sysfs_number(const char *path)
@@ -47,9 +48,9 @@ static uint64_t sysfs_number(const char *path)
 }
 
 /*
- * What the device discards in one piece, where sysfs tells: the number of a device that is open
- * is not given to another one. A partition's is its disk's.
- * Linux, Documentation/ABI/stable/sysfs-block, "discard_granularity".
+ * Returns the device's discard granularity from sysfs, or 0. A partition uses its disk's value.
+ * The device number cannot be reused while `fd` is open. See Linux's
+ * Documentation/ABI/stable/sysfs-block.
  */
 static uint64_t discard_granularity(int fd)
 {
@@ -82,8 +83,9 @@ static bool can_be_chunk(uint64_t bytes)
 }
 
 /*
- * A thin pool has chunks of 64 KiB to 1 GiB. Its volumes discard by them; where discards are switched off, their optimal
- * request is still a multiple. Linux, drivers/md/dm-thin.c, thin_io_hints() and pool_io_hints().
+ * Estimates a thin pool's chunk size (64 KiB to 1 GiB). It equals the discard granularity. If
+ * discards are disabled, the optimal I/O size is still a multiple of it. See thin_io_hints()
+ * and pool_io_hints() in Linux's drivers/md/dm-thin.c.
  */
 static uint32_t find_chunk(int fd, uint64_t discards)
 {
@@ -95,7 +97,10 @@ static uint32_t find_chunk(int fd, uint64_t discards)
                                                                        : DC_ZERO_GRANULE_MIN;
 }
 
-/* Through the page cache where the target cannot do without. SMB heeds O_DIRECT only here. */
+/*
+ * Opens with O_DIRECT, or without it if unsupported. SMB honours O_DIRECT only when it is
+ * passed to open().
+ */
 static int open_direct(const char *path, int flags, mode_t mode, bool *ret_direct)
 {
     int fd = open(path, flags | O_RDWR | O_DIRECT | O_CLOEXEC, mode);
@@ -115,7 +120,7 @@ static int clear_flag(int fd, int flag)
 
 void dc_target_leave_direct(int fd)
 {
-    (void)clear_flag(fd, O_DIRECT); /* else the next request fails again, and says so */
+    (void)clear_flag(fd, O_DIRECT); /* If this fails, the next request reports the error. */
 }
 
 ssize_t dc_target_read(const struct dc_target *t, void *buf, size_t len, uint64_t off)
@@ -196,14 +201,14 @@ void dc_target_note_still(struct dc_fill_progress *p)
                    DC_TARGET_STILL_S);
 }
 
-/* --- Open a file without a change to it, alone; and know it again --- */
+/* --- Opening and locking a file --- */
 
 enum {
-    FILE_BLOCK = 4096, /* satisfies O_DIRECT on every file system that allows it at all */
-    FILE_MODE = 0660,  /* the group of the volume (fsGroup) may use it                  */
+    FILE_BLOCK = 4096, /* Satisfies O_DIRECT alignment on every file system that supports it. */
+    FILE_MODE = 0660,  /* Writable by the volume's group (fsGroup). */
 };
 
-/* Whether sysfs says that the loop device called name has this file behind it. */
+/* Returns true if `file` backs the loop device `name`, according to sysfs. */
 static bool loop_has(const char *name, const struct stat *file)
 {
     char path[300], behind[PATH_MAX];
@@ -213,7 +218,7 @@ static bool loop_has(const char *name, const struct stat *file)
     dc_autoclose int fd = open(path, O_RDONLY | O_CLOEXEC);
     ssize_t len = fd < 0 ? -1 : read(fd, behind, sizeof behind - 1);
     if (len <= 0)
-        return false; /* it has none */
+        return false; /* The loop device is not attached. */
     behind[behind[len - 1] == '\n' ? len - 1 : len] = '\0';
     return stat(behind, &st) == 0 && st.st_dev == file->st_dev && st.st_ino == file->st_ino;
 }
@@ -232,7 +237,10 @@ static int loops_refuse(const char *path, const struct stat *file, struct dc_err
     return 0;
 }
 
-/* False: another program has a lock there. File systems that know no locks are used without. */
+/*
+ * Returns false if another program holds a lock on the range. Succeeds on file systems without
+ * lock support.
+ */
 static bool lock_range(int fd, short type, off_t from, off_t len)
 {
     struct flock range = {.l_type = type, .l_whence = SEEK_SET, .l_start = from, .l_len = len};
@@ -241,9 +249,9 @@ static bool lock_range(int fd, short type, off_t from, off_t len)
 }
 
 /*
- * Programs that run virtual machines lock their images, and so do we: two that write at once
- * leave a mixture. A mandatory lock would shut out our own confined child, so there the content
- * is only tested for locks, and a byte far past its end stays locked.
+ * Locks the image, as hypervisors do, to prevent concurrent writers. A mandatory lock would
+ * block our own sandboxed child. On such file systems, the content is only tested for locks,
+ * and one byte far past its end stays locked.
  */
 static int file_lock(int fd, const char *path, struct dc_err *err)
 {
@@ -257,7 +265,7 @@ static int file_lock(int fd, const char *path, struct dc_err *err)
     return dc_fail(err, DC_BUSY, 0, "%s is locked by another program that uses it", path);
 }
 
-/* Ours alone, before a byte of it is changed. */
+/* Ensures exclusive use of a regular file before it is modified. */
 static int file_claim(int fd, const char *path, struct stat *ret, struct dc_err *err)
 {
     if (fstat(fd, ret) != 0)
@@ -267,7 +275,7 @@ static int file_claim(int fd, const char *path, struct stat *ret, struct dc_err 
     return file_lock(fd, path, err) != 0 ? -1 : loops_refuse(path, ret, err);
 }
 
-/* Swap space, and programs that run. */
+/* ETXTBSY means that the file is swap space or a running executable. */
 static enum dc_err_kind open_err_kind(int sys)
 {
     return sys == ETXTBSY ? DC_BUSY : io_request_err_kind(sys);
@@ -281,7 +289,10 @@ int dc_target_reopen_file(const char *path, uint64_t max_bytes, struct dc_target
     uint64_t size = max_bytes == 0 || max_bytes > most ? most : max_bytes;
     bool direct = false;
 
-    /* O_NONBLOCK is for the open alone: with it, io_uring gets EAGAIN from device-mapper. */
+    /*
+     * Use O_NONBLOCK only for open(). If left set, it makes device-mapper return EAGAIN to
+     * io_uring.
+     */
     dc_autoclose int fd =
         open_direct(path, O_CREAT | O_NOFOLLOW | O_NONBLOCK, FILE_MODE, &direct);
     if (fd < 0 || clear_flag(fd, O_NONBLOCK) != 0)
@@ -309,7 +320,10 @@ int dc_target_empty(struct dc_target *t, struct dc_err *err)
 
 /* --- Identity --- */
 
-/* The file system's own number where it has one: that of its device may change with a reboot. */
+/*
+ * Returns the file system's ID if it has one, since its device number may change after a
+ * reboot.
+ */
 static uint64_t file_system(const struct dc_target *t, const struct stat *st)
 {
     struct statfs fs;
@@ -333,7 +347,7 @@ int dc_target_identity(const struct dc_target *t, char ret[DC_TARGET_IDENTITY],
                        minor(st.st_rdev), t->size);
         return 0;
     }
-    /* Inode numbers are used again at once: the birth tells, where the file system knows it. */
+    /* Inode numbers are reused quickly, so add the creation time where available. */
     if (statx(t->fd, "", AT_EMPTY_PATH, STATX_BTIME, &x) != 0 || !(x.stx_mask & STATX_BTIME))
         x.stx_btime = (struct statx_timestamp){0};
     (void)snprintf(ret, DC_TARGET_IDENTITY, "file:%016" PRIx64 ":%" PRIu64 ":%" PRId64 ".%09u",
@@ -342,10 +356,11 @@ int dc_target_identity(const struct dc_target *t, char ret[DC_TARGET_IDENTITY],
     return 0;
 }
 
-/* --- A regular file that is written --- */
+/* --- Creating a file --- */
 
 enum {
-    ALLOCATE_TRIES = 10000, /* a signal a second for hours; then something is wrong          */
+    /* Retries after EINTR, enough for one signal per second for hours. */
+    ALLOCATE_TRIES = 10000,
 };
 
 int dc_target_open_file(const char *path, uint64_t max_bytes, struct dc_target *ret,
@@ -372,7 +387,7 @@ int dc_target_open(const struct dc_fill_spec *spec, bool keep, struct dc_target 
                                                                 spec->max_bytes, ret, err);
 }
 
-/* --- Space --- */
+/* --- Preallocation --- */
 
 static uint64_t free_bytes(int fd)
 {
@@ -397,7 +412,8 @@ static int no_space(const struct dc_target *t, uint64_t bytes, struct dc_err *er
     char need[DC_SIZE_TEXT], have[DC_SIZE_TEXT];
     uint64_t left = free_bytes(t->fd);
 
-    return dc_fail(err, DC_NO_SPACE, 0, /* of the size, not of the storage */
+    /* No errno, to indicate a size problem rather than full storage. */
+    return dc_fail(err, DC_NO_SPACE, 0,
                    "the file needs %" PRIu64 " bytes (%s) and its file system has %" PRIu64
                    " (%s) of free space; make room there, or leave out "
                    "--preallocate (decant copy) or preallocation",
@@ -412,13 +428,13 @@ int dc_target_preallocate(struct dc_target *t, uint64_t bytes, bool *ret_done,
     *ret_done = t->device;
     if (t->device) {
         t->keep_space = true;
-        t->chunk = 0; /* also those that read as zeros are written */
+        t->chunk = 0; /* Write all zeros, even where the device already reads as zeros. */
     }
     if (t->device)
         return 0;
     if (fstat(t->fd, &st) != 0)
         return dc_fail(err, DC_DEVICE, errno, "stat the target");
-    /* Of an image whose size is not known, fallocate(2) can take nothing ahead. */
+    /* Nothing can be preallocated if the image's size is unknown. */
     int rc = bytes == 0 ? EINVAL : bytes > INT64_MAX ? EFBIG : allocate_space(t->fd, bytes);
     t->feigns_space = dc_fs_has(t->fd, DC_FS_FEIGNS_SPACE);
     if (io_request_is_unsupported(-rc) || (rc == 0 && t->feigns_space)) {
@@ -427,7 +443,10 @@ int dc_target_preallocate(struct dc_target *t, uint64_t bytes, bool *ret_done,
         return 0;
     }
     if (rc != 0) {
-        /* What was taken behind its end is given back; no data is lost where it was longer. */
+        /*
+         * Release the partial allocation by restoring the original size, which keeps existing
+         * data.
+         */
         if (ftruncate(t->fd, st.st_size) != 0)
             return dc_fail(err, DC_DEVICE, errno, "give space back");
         if (io_request_err_kind(rc) == DC_NO_SPACE)
@@ -439,7 +458,7 @@ int dc_target_preallocate(struct dc_target *t, uint64_t bytes, bool *ret_done,
     return 0;
 }
 
-/* --- The end --- */
+/* --- Finishing a file --- */
 
 int dc_target_sync_name(const char *path, struct dc_err *err)
 {
@@ -459,7 +478,10 @@ int dc_target_finish_file(struct dc_target *t, const char *path, uint64_t bytes,
 {
     if (ftruncate(t->fd, (off_t)bytes) != 0)
         return dc_fail(err, io_request_err_kind(errno), errno, "set the size of %s", path);
-    /* Each close(2) has FUSE and NFS hand the file to their server, and says if that fails. */
+    /*
+     * Close a duplicate, because FUSE and NFS flush to the server on each close() and report
+     * errors there.
+     */
     if (fsync(t->fd) != 0 || close(fcntl(t->fd, F_DUPFD_CLOEXEC, 0)) != 0)
         return dc_fail(err, io_request_err_kind(errno), errno, "flush %s", path);
     return dc_broker() ? dc_broker()->sync_target_name(path, err)

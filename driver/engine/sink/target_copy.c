@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * sink/target_copy.c - copy ranges of one target to the same place of another, beside what is being written there.
- */
+/* sink/target_copy.c - copies ranges from one target to the same offsets in another. */
 #include "sink/target_copy.h"
 
 #include <assert.h>
@@ -16,32 +14,34 @@
 #include "decant/cleanup.h"
 #include "sink/io_request.h"
 
-enum { THREADS = 2, ALIGN = 4096 }; /* one reads while the other writes */
-enum {
-    THREAD_BYTES = 2 * DC_TARGET_COPY_BUFFER
-}; /* the second buffer is used for zeros by hand alone */
+enum { THREADS = 2, ALIGN = 4096 }; /* One thread reads while the other writes. */
+/* Each thread has one buffer for data and one for zeroing. */
+enum { THREAD_BYTES = 2 * DC_TARGET_COPY_BUFFER };
 
 struct dc_target_copy {
     struct dc_loop *loop;
     struct dc_target_copy_events ev;
     struct dc_loop_work ended;
-    struct dc_target from, to; /* their descriptors are borrowed */
+    struct dc_target from, to; /* The descriptors are borrowed. */
     struct dc_target_copy_range range[DC_TARGET_COPY_RANGES];
     size_t n;
     char *mem;
     struct dc_threads threads;
     atomic_bool cancelled;
-    atomic_bool no_range; /* `to` does not know how to zero a range */
+    atomic_bool no_range; /* The destination does not support zeroing with fallocate(). */
 
-    pthread_mutex_t lock; /* all below */
-    size_t at;            /* the range that is being given out */
-    uint64_t done;        /* bytes of it that have been       */
+    pthread_mutex_t lock; /* Protects the fields below. */
+    size_t at;            /* Index of the current range. */
+    uint64_t done;        /* Bytes of the current range already assigned to threads. */
     struct dc_target_copy_end end;
 };
 
 /* --- In the threads --- */
 
-/* A chunk of `to` is one thread's, which can then tell that all of it is zero. */
+/*
+ * Claims the next piece and returns its length, or 0 to stop. A destination chunk is never
+ * split between threads, so that all-zero chunks can be recognized.
+ */
 static uint64_t piece_take(struct dc_target_copy *r, uint64_t *ret_off)
 {
     const uint64_t chunk = DC_MAX(r->to.chunk, 1u);
@@ -64,7 +64,7 @@ static uint64_t piece_take(struct dc_target_copy *r, uint64_t *ret_off)
     return len;
 }
 
-/* Whole blocks of `from`; what it does not have is zeros. */
+/* Reads whole blocks from the source target, padding with zeros past its end. */
 static int piece_read(const struct dc_target_copy *r, char *buf, uint64_t off, uint64_t len,
                       struct dc_err *err)
 {
@@ -108,7 +108,7 @@ static int piece_write(struct dc_target_copy *r, char *buf, uint64_t off, uint64
     return run_request(r, &data, err);
 }
 
-/* The zeros that were gathered in s, in the way that leaves the volume as thin as it may be. */
+/* Zeroes the range accumulated in `s`, keeping the volume as thin as allowed. */
 static int put_zeros(struct dc_target_copy *r, struct io_request *s, struct dc_err *err)
 {
     s->how = atomic_load(&r->no_range) ? IO_WRITE_ZEROS : io_request_first_way(&r->to);
@@ -120,7 +120,7 @@ static int put_zeros(struct dc_target_copy *r, struct io_request *s, struct dc_e
     return 0;
 }
 
-/* How far it goes on as it begins, in steps that are worth a request. */
+/* Returns the length of the leading run of zeros or data, in steps of DC_ZERO_GRANULE_MIN. */
 static uint64_t run_of(const char *buf, uint64_t len, bool *ret_zero)
 {
     uint64_t run = DC_MIN(len, DC_ZERO_GRANULE_MIN);
@@ -136,7 +136,7 @@ static uint64_t run_of(const char *buf, uint64_t len, bool *ret_zero)
     return run;
 }
 
-/* Zeros at the end of the buffer stay in *zeros: more may follow. */
+/* Writes one buffer. Trailing zeros are left pending in `*zeros`, since more may follow. */
 static int put_buffer(struct dc_target_copy *r, char *buf, uint64_t off, uint64_t len,
                       struct io_request *zeros, struct dc_target_copy_end *end)
 {
@@ -220,7 +220,7 @@ static void copy_free_at(struct dc_target_copy **r)
         copy_free(*r);
 }
 
-/* Posted by the last thread. */
+/* Runs on the event loop after the last thread has finished. */
 static void copy_ended(struct dc_loop_work *work)
 {
     struct dc_target_copy *r = dc_container_of(work, struct dc_target_copy, ended);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sink/uring.c - a target behind an io_uring. */
+/* sink/uring.c - a sink that writes with io_uring. */
 #include <assert.h>
 #include <errno.h>
 #include <liburing.h>
@@ -10,8 +10,9 @@
 #include "sink/write_buffers.h"
 
 /*
- * liburing maps and unmaps by system calls of its own, which the thread sanitizer does not see: it would take a ring
- * for the one that another thread had at the same address before.
+ * liburing maps and unmaps rings with raw system calls, which ThreadSanitizer cannot see.
+ * Without these annotations, it would confuse a ring with one that another thread had at the
+ * same address.
  */
 #ifdef __SANITIZE_THREAD__
 #include <sanitizer/tsan_interface.h>
@@ -29,9 +30,10 @@ struct sink_uring {
     struct write_buffers w;
     struct io_uring ring;
     bool ring_open;
-    bool restricted; /* made by the parent: the target is its fixed file 0 */
-    bool asked;      /* to register the buffers ... */
-    bool fixed;      /* ... and they are            */
+    /* The sandbox's parent created the ring, with the target as registered file 0. */
+    bool restricted;
+    bool asked; /* Buffer registration has been attempted. */
+    bool fixed; /* The buffers are registered. */
 };
 
 static struct sink_uring *uring_of(struct dc_sink *k)
@@ -44,7 +46,7 @@ static void slot_prep(struct sink_uring *u, struct io_request *s)
     struct io_uring_sqe *sqe = io_uring_get_sqe(&u->ring);
     uint64_t off = s->off + s->done, len = io_request_bytes(s, u->w.slot_bytes);
 
-    assert(sqe); /* the ring has a place for each slot and one for the flush */
+    assert(sqe); /* The ring has an entry for each slot and one for the flush. */
     switch (s->how) {
     case IO_FLUSH:
         io_uring_prep_fsync(sqe, u->w.target, IORING_FSYNC_DATASYNC);
@@ -52,7 +54,8 @@ static void slot_prep(struct sink_uring *u, struct io_request *s)
     case IO_PUNCH:
     case IO_ZERO_RANGE:
         /*
-         * The mask suits each liburing: 2.3 takes signed numbers here, and 2.9 unsigned ones.
+         * Masking avoids sign warnings with both liburing 2.3 (signed arguments) and 2.9
+         * (unsigned).
          */
         io_uring_prep_fallocate(sqe, u->w.target, io_request_fallocate_mode(s), off & INT64_MAX,
                                 len & INT64_MAX);
@@ -76,13 +79,16 @@ static void slot_prep(struct sink_uring *u, struct io_request *s)
     io_uring_sqe_set_data(sqe, s);
 }
 
-/* Nothing can be given to the kernel any more: what it has not taken will never come home. */
+/*
+ * Handles a failed submission. Unsubmitted requests will never complete, so stop counting them
+ * as in flight.
+ */
 static int submit_failed(struct sink_uring *u, int rc, struct dc_err *err)
 {
     unsigned left = io_uring_sq_ready(&u->ring);
 
     write_buffers_stop(&u->w);
-    if (left > u->w.k.in_flight) { /* the flush is among them */
+    if (left > u->w.k.in_flight) { /* The flush was not submitted either. */
         u->w.sync = SYNC_BAD;
         u->w.sync_res = rc;
     }
@@ -91,9 +97,9 @@ static int submit_failed(struct sink_uring *u, int rc, struct dc_err *err)
 }
 
 /*
- * To pin and clear all buffers costs as much as to write each once, some 5 ms: who writes less, as most of a
- * thousand small images do, needs but a few of them. Fails where little memory may be locked: unregistered
- * costs CPU, not speed.
+ * Registers the buffers with io_uring. That takes about 5 ms, so wait until as much has been
+ * written as they hold, which spares small images the cost. Registration fails under a low
+ * locked memory limit, which costs CPU time but not throughput.
  */
 static void buffers_register(struct sink_uring *u)
 {
@@ -135,11 +141,10 @@ static int uring_reap(struct dc_sink *k, struct dc_err *err)
     unsigned head, seen = 0;
     bool failed_before = u->w.failed;
 
-    (void)io_uring_get_events(
-        &u->ring); /* runs what the kernel has not yet put into the ring */
+    (void)io_uring_get_events(&u->ring); /* Make the kernel post any pending completions. */
     io_uring_for_each_cqe (&u->ring, head, cqe) {
         struct io_request *s = io_uring_cqe_get_data(cqe);
-        /* What the ring would not wait for twice in a row, an ordinary system call does. */
+        /* After a second EAGAIN from io_uring, use a blocking system call. */
         const bool by_hand = cqe->res == -EAGAIN && s->refusals > 0 && !u->w.failed;
 
         seen++;
@@ -151,7 +156,10 @@ static int uring_reap(struct dc_sink *k, struct dc_err *err)
     return write_buffers_reaped(&u->w, failed_before, err);
 }
 
-/* Not submit_and_wait: what submit() could not hand over is not to be written after all. */
+/*
+ * Waits for submitted requests and closes the sink. Avoids io_uring_submit_and_wait(), which
+ * would send requests whose submission had failed.
+ */
 static void uring_close(struct dc_sink *k)
 {
     struct sink_uring *u = uring_of(k);
@@ -167,7 +175,8 @@ static void uring_close(struct dc_sink *k)
                 break;
             (void)uring_reap(k, &ignored);
         }
-        if (u->restricted && u->fixed) /* the ring stays, for a fill that starts over */
+        /* The parent's ring is reused if the fill starts over. */
+        if (u->restricted && u->fixed)
             (void)io_uring_unregister_buffers(&u->ring);
         note_ring_unmapping();
         io_uring_queue_exit(&u->ring);
@@ -196,7 +205,7 @@ static void uring_close_at(struct sink_uring **u)
         uring_close(&(*u)->w.k);
 }
 
-/* --- A ring for a confined process: seccomp does not see what a ring is asked to do --- */
+/* --- Restricted rings for the sandbox, since seccomp cannot filter io_uring operations --- */
 
 static int restrict_ring(unsigned ring)
 {
@@ -209,7 +218,7 @@ static int restrict_ring(unsigned ring)
         {.opcode = IORING_RESTRICTION_SQE_FLAGS_REQUIRED, .sqe_flags = IOSQE_FIXED_FILE},
         {.opcode = IORING_RESTRICTION_REGISTER_OP, .register_op = IORING_REGISTER_BUFFERS},
         {.opcode = IORING_RESTRICTION_REGISTER_OP, .register_op = IORING_UNREGISTER_BUFFERS},
-        /* For the parent: the seccomp filter of the child refuses these two. */
+        /* Only the parent can use these two. The child's seccomp filter blocks them. */
         {.opcode = IORING_RESTRICTION_REGISTER_OP, .register_op = IORING_REGISTER_FILES},
         {.opcode = IORING_RESTRICTION_REGISTER_OP, .register_op = IORING_UNREGISTER_FILES},
     };
@@ -228,7 +237,7 @@ int dc_sink_restricted_ring(struct io_uring_params *ret)
         ring = io_uring_setup(WINDOW_SLOTS + 1, ret);
     }
     if (ring < 0)
-        return ring == -EINVAL ? -ENOSYS : ring; /* restrictions came with Linux 5.10 */
+        return ring == -EINVAL ? -ENOSYS : ring; /* Restrictions require Linux 5.10. */
     int rc = restrict_ring((unsigned)ring);
     if (rc == 0)
         return ring;
@@ -243,7 +252,10 @@ int dc_sink_aim_ring(int ring, int target)
                       : io_uring_register((unsigned)ring, IORING_REGISTER_FILES, &target, 1);
 }
 
-/* What io_uring_queue_init() does once it has a ring. */
+/*
+ * Maps the ring received from the parent process, and initializes it as io_uring_queue_init()
+ * would.
+ */
 static int map_restricted_ring(struct sink_uring *u)
 {
     struct io_uring_params params;
@@ -252,13 +264,14 @@ static int map_restricted_ring(struct sink_uring *u)
 
     if (rc < 0)
         return rc;
-    /* Versions of liburing differ in which of these members they have set by then. */
+    /* Versions of liburing differ in which of these fields io_uring_queue_mmap() sets. */
     u->ring.ring_fd = u->ring.enter_ring_fd = dc_steal_fd(&fd);
     u->ring.flags = params.flags;
     u->ring.features = params.features;
     u->restricted = true;
     note_ring_mapped();
-    u->ring.sq.sqe_head = u->ring.sq.sqe_tail = *u->ring.sq.ktail; /* an earlier sink's */
+    /* Continue where an earlier sink left off. */
+    u->ring.sq.sqe_head = u->ring.sq.sqe_tail = *u->ring.sq.ktail;
     for (unsigned i = 0; i < params.sq_entries; i++)
         u->ring.sq.array[i] = i;
     return 0;
@@ -267,9 +280,9 @@ static int map_restricted_ring(struct sink_uring *u)
 /* --- Opening --- */
 
 /*
- * One issuer and no interrupts where the kernel knows them (6.0), a plain ring elsewhere. Not
- * IORING_SETUP_DEFER_TASKRUN: an epoll on such a ring is not woken by what is still deferred
- * (seen on 6.18), and our thread sleeps in epoll.
+ * Creates a ring with the optimizations of Linux 6.0, or a plain one on older kernels.
+ * IORING_SETUP_DEFER_TASKRUN is unusable, because deferred completions do not wake epoll (seen
+ * on 6.18), where this thread sleeps.
  */
 static int init_own_ring(struct sink_uring *u, unsigned entries)
 {
@@ -283,12 +296,12 @@ static int ring_open(struct sink_uring *u, struct dc_err *err)
 {
     int rc = dc_broker() ? map_restricted_ring(u) : init_own_ring(u, u->w.n_slots + 1);
 
-    if (rc == -EPERM || rc == -ENOSYS || rc == -EACCES) /* the last is SELinux's answer */
+    if (rc == -EPERM || rc == -ENOSYS || rc == -EACCES) /* SELinux returns EACCES. */
         return dc_fail(err, DC_UNSUPPORTED, -rc,
                        "io_uring is not allowed here; allow it in the seccomp profile, the "
                        "SELinux policy and "
                        "sysctl kernel.io_uring_disabled, or use the engine \"threads\"");
-    if (rc == -ENOMEM) /* before Linux 5.12 rings count as locked memory */
+    if (rc == -ENOMEM) /* Before Linux 5.12, rings count as locked memory. */
         return dc_fail(err, DC_NO_MEMORY, -rc,
                        "no memory for an io_uring; raise the limit of locked memory "
                        "(RLIMIT_MEMLOCK), or use the engine \"threads\"");
@@ -296,7 +309,8 @@ static int ring_open(struct sink_uring *u, struct dc_err *err)
         return dc_fail(err, DC_DEVICE, -rc, "set up io_uring");
     note_ring_mapped();
     u->ring_open = true;
-    rc = io_uring_get_events(&u->ring); /* a ring that can be made may still be of no use */
+    /* io_uring_enter() may be blocked even though setup succeeded. */
+    rc = io_uring_get_events(&u->ring);
     return rc >= 0 ? 0 : dc_fail(err, DC_DEVICE, -rc, "enter io_uring");
 }
 

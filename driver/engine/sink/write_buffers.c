@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sink/write_buffers.c - the buffers of a sink, and what becomes of each; the same for all engines. */
+/* sink/write_buffers.c - buffer and request management shared by all write engines. */
 #include "sink/write_buffers.h"
 
 #include <assert.h>
@@ -11,7 +11,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 
-/* A buffer that is another sink's goes home there. */
+/* Releases the request's buffer if it belongs to another sink. */
 static void slot_return(const struct write_buffers *w, struct io_request *s)
 {
     if (w->buffer_owner && s->buf && s->buf != w->mem)
@@ -31,7 +31,10 @@ static void slot_free(struct write_buffers *w, struct io_request *s)
     w->free = s;
 }
 
-/* False: another slot has the only buffer, and this one waits for it. */
+/*
+ * Acquires a buffer for zeroing. If the sink's only one is in use, queues the request and
+ * returns false.
+ */
 static bool take_buffer(struct write_buffers *w, struct io_request *s)
 {
     if (!w->buffer_owner)
@@ -94,7 +97,7 @@ static struct io_request *slot_at(struct write_buffers *w, const void *buf)
     return &w->slot[i];
 }
 
-/* The slot of a buffer that is borrowed. */
+/* Returns the slot that a borrowed buffer belongs to. */
 static struct io_request *slot_of(struct write_buffers *w, const struct dc_span *span)
 {
     struct io_request *s = slot_at(w, span->buf);
@@ -136,13 +139,13 @@ int write_buffers_init(struct write_buffers *w, const struct dc_sink_ops *ops,
     if (target)
         target_take(w, target, options->block_least);
     w->mem_bytes = w->buffer_owner ? w->slot_bytes : w->slot_bytes * w->n_slots;
-    /* It takes no memory until it is used. */
+    /* Pages are not allocated until they are used. */
     void *mem =
         mmap(NULL, w->mem_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (mem == MAP_FAILED)
         return dc_fail(err, DC_NO_MEMORY, errno, "write buffers");
     w->mem = mem;
-    /* Where there are large pages, a request is one piece of memory and not 64. */
+    /* With huge pages, a request is one contiguous segment instead of 64. */
     (void)madvise(mem, w->mem_bytes, MADV_HUGEPAGE);
     for (unsigned i = w->n_slots; i-- > 0;) {
         w->slot[i] = (struct io_request){.index = i, .chunk = w->chunk, .survey = &w->survey};
@@ -155,8 +158,9 @@ int write_buffers_init(struct write_buffers *w, const struct dc_sink_ops *ops,
 
 void write_buffers_done(struct write_buffers *w)
 {
+    /* Requests whose submission failed still hold their buffers. */
     for (unsigned i = 0; i < w->n_slots; i++)
-        slot_return(w, &w->slot[i]); /* what the kernel would not take has never come home */
+        slot_return(w, &w->slot[i]);
     if (w->mem)
         munmap(w->mem, w->mem_bytes);
     w->mem = NULL;
@@ -201,14 +205,17 @@ void write_buffers_release(struct dc_sink *k, void *buf)
         slot_free(w, s);
 }
 
-/* The slot for a span: its buffer's, or any with the buffer owner's buffer, which is held. */
+/*
+ * Returns the slot for a span. With a `buffer_owner`, takes any free slot and holds the owner's
+ * buffer.
+ */
 static struct io_request *slot_for(struct write_buffers *w, const struct dc_span *span)
 {
     struct io_request *s = w->free;
 
     if (!w->buffer_owner)
         return slot_of(w, span);
-    assert(s); /* the caller counts what is in flight */
+    assert(s); /* The caller limits the number of writes in flight. */
     w->free = s->next;
     s->buf = w->mem;
     if (span->kind == DC_SPAN_DATA) {
@@ -239,8 +246,9 @@ int write_buffers_put(struct dc_sink *k, struct dc_span *span, struct dc_err *er
     s->done = s->buf_end = s->zeros_end = 0;
     slot_ready(w, s);
     w->load.bytes += s->how == IO_WRITE ? s->len : 0;
+    /* `ready_ns` is set, since a lone request never waits for a buffer. */
     if (k->in_flight++ == 0)
-        w->load.busy_since_ns = s->ready_ns; /* alone, it waits for no buffer */
+        w->load.busy_since_ns = s->ready_ns;
     return 0;
 }
 
@@ -254,8 +262,8 @@ struct io_request *write_buffers_take_ready(struct write_buffers *w)
 }
 
 /*
- * The target does not know this way to zero: this range goes another, and so do all later ones,
- * unless it was something in this range (EINVAL) that did not please.
+ * Retries with the next zeroing method. Later requests use it too, unless the error was EINVAL,
+ * which may be specific to this range.
  */
 static void slot_degrade(struct write_buffers *w, struct io_request *s, int res)
 {
@@ -265,7 +273,7 @@ static void slot_degrade(struct write_buffers *w, struct io_request *s, int res)
     slot_ready(w, s);
 }
 
-/* Linux answers ENOSPC also where a device ends that has gone or has become smaller. */
+/* Returns true if the device was removed or has shrunk, which Linux also reports as ENOSPC. */
 static bool device_has_gone(const struct write_buffers *w)
 {
     uint64_t now = 0;
@@ -273,7 +281,7 @@ static bool device_has_gone(const struct write_buffers *w)
     return w->device && (ioctl(w->target, BLKGETSIZE64, &now) != 0 || now < w->k.size);
 }
 
-/* A flush that failed has lost what it was for: a second one would succeed, and mean nothing. */
+/* A failed flush is fatal. The data is lost, and a second flush would misleadingly succeed. */
 static void flush_failed(struct write_buffers *w, int res, struct dc_err *err)
 {
     w->failed = true;
@@ -311,7 +319,8 @@ void write_buffers_completed(struct write_buffers *w, struct io_request *s, int 
     }
     if (res == -ENOSPC && device_has_gone(w))
         res = -ENODEV;
-    if (res == 0 && io_request_bytes(s, w->slot_bytes) == w->zero_most) /* none that is older */
+    /* Adapt the size only from requests that used the current size. */
+    if (res == 0 && io_request_bytes(s, w->slot_bytes) == w->zero_most)
         w->zero_most = io_request_zero_pace(w->zero_most, dc_clock_ns() - s->ready_ns);
     switch (io_request_advance(s, res, io_request_bytes(s, w->slot_bytes), err)) {
     case IO_DONE:

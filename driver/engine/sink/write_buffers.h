@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * sink/write_buffers.h - the buffers of a sink, and what becomes of each; the same for all engines.
+ * sink/write_buffers.h - buffer and request management shared by all write engines.
  *
- *   borrow: free -> borrowed    put: borrowed -> ready    submit: ready -> kernel    reap: kernel -> free
+ *   borrow: free -> borrowed     submit: ready -> kernel
+ *   put:    borrowed -> ready    reap:   kernel -> free
  *
- * A completion that asks for more (short write, long zero range, another way to zero) puts its
- * slot back on the ready list. After the first failure slots are only counted home.
+ * An unfinished request (a short write, a long zero range or an unsupported zeroing method)
+ * goes back on the ready list. After the first error, completed requests are only released.
  *
- * One buffer may serve many sinks: the owner's slot is free again once its own request and those
- * of all others are home. A sink with a buffer owner has slots, and takes the buffer with each put. For
- * zeros by hand it has one buffer of its own, which its slots use in turn.
+ * Several sinks can write from one buffer, which is free again once all their requests have
+ * completed. A sink with a `buffer_owner` has its own request slots and holds the owner's
+ * buffer for each write. Its slots take turns using one private buffer for writing zeros.
  */
 #pragma once
 #include "sink/io_request.h"
@@ -18,40 +19,44 @@
 enum { WINDOW_SLOTS = 256 };
 
 /*
- * A flush ahead is due after so many bytes, as a target may take no writes while it flushes and the buffers have to
- * take what comes meanwhile; and only where it was busy for no more than this share of the time.
+ * Flush early after this many bytes, if the target was busy for at most this share of the time.
+ * A target may block writes while it flushes, so flushes must be short enough for the buffers
+ * to absorb the incoming data.
  */
 enum { WINDOW_AHEAD_BYTES = 16 << 20, WINDOW_AHEAD_BUSY_PERCENT = 66 };
 
-/* What the target has done since the last flush ended. */
+/* Target activity since the last flush ended. */
 struct write_buffers_load {
-    uint64_t bytes;             /* of data */
-    uint64_t since_ns, busy_ns; /* busy: with anything in flight */
+    uint64_t bytes; /* Data bytes queued, excluding zeros. */
+    /* Start of the period, and time spent with requests in flight. */
+    uint64_t since_ns, busy_ns;
     uint64_t busy_since_ns;
 };
 
-/* First member of every sink that has one. */
+/* Must be the first member of any sink that uses it. */
 struct write_buffers {
     struct dc_sink k;
-    int target;                   /* borrowed                                          */
-    uint64_t end;                 /* bytes of the target                               */
-    struct dc_sink *buffer_owner; /* NULL: the buffers are ours                        */
-    bool device;                  /* it is a block device                              */
-    uint32_t chunk;               /* see dc_target                                     */
-    bool zeroes_chunks;           /* the same                                          */
-    bool reads_zero;              /* zeros need no request                             */
-    bool failed;                  /* from now on slots are only counted home           */
-    enum io_request_how zero_how; /* the first way that this target has not refused    */
-    uint64_t zero_most;           /* bytes that one request zeroes, as fast as they go  */
-    char *mem;                    /* with a buffer owner: one buffer, for zeros by hand      */
+    int target;                   /* The target's descriptor (borrowed). */
+    uint64_t end;                 /* Size of the target. */
+    struct dc_sink *buffer_owner; /* NULL if this sink has its own buffers. */
+    bool device;                  /* The target is a block device. */
+    uint32_t chunk;               /* Allocation unit of a thin device, or 0. */
+    bool zeroes_chunks;           /* Send zeroing commands only for whole chunks. */
+    bool reads_zero;              /* The target already reads as zeros, so skip zeroing. */
+    bool failed;                  /* An error occurred, so no more requests are submitted. */
+    /* The best zeroing method that the target has not rejected. */
+    enum io_request_how zero_how;
+    uint64_t zero_most; /* Size limit for zeroing requests, adapted to their speed. */
+    char *mem; /* Memory for all buffers. With a `buffer_owner`, a single buffer for zeroing. */
     size_t mem_bytes, slot_bytes;
     unsigned n_slots;
     struct io_request slot[WINDOW_SLOTS];
     struct io_request *free;
-    struct io_request *ready, **ready_end; /* for the engine's submit() to take           */
-    struct io_request *mem_user,
-        *waiting;            /* with a buffer owner: who has mem, and who comes next */
-    struct io_request flush; /* has no buffer; counted in flight only when ahead */
+    struct io_request *ready, **ready_end; /* Queue of requests waiting to be submitted. */
+    /* With a `buffer_owner`: the request that uses `mem`, and those waiting for it. */
+    struct io_request *mem_user, *waiting;
+    /* Has no buffer. Counts as in flight only for an early flush (SYNC_AHEAD). */
+    struct io_request flush;
     enum { SYNC_IDLE, SYNC_AHEAD, SYNC_ASKED, SYNC_OK, SYNC_BAD } sync;
     int sync_res;
     struct write_buffers_load load;
@@ -63,13 +68,16 @@ static inline struct write_buffers *write_buffers_of(struct dc_sink *k)
     return (struct write_buffers *)(void *)k;
 }
 
-/* Buffers and slots. target NULL: there is none, and put is the engine's. DC_NO_MEMORY. */
+/*
+ * Allocates the buffers and slots. `target` may be NULL if the engine implements `put` itself.
+ * Fails with DC_NO_MEMORY.
+ */
 int write_buffers_init(struct write_buffers *w, const struct dc_sink_ops *ops,
                        const struct dc_target *target, const struct dc_sink_options *options,
                        struct dc_err *err);
 void write_buffers_done(struct write_buffers *w);
 
-/* --- For the engine's table --- */
+/* --- Implementations of `dc_sink_ops` --- */
 
 bool write_buffers_borrow(struct dc_sink *k, struct dc_span *span);
 int write_buffers_put(struct dc_sink *k, struct dc_span *span, struct dc_err *err);
@@ -79,14 +87,20 @@ void write_buffers_release(struct dc_sink *k, void *buf);
 void write_buffers_flush_ahead(struct dc_sink *k);
 enum dc_sync write_buffers_sync(struct dc_sink *k, struct dc_err *err);
 
-/* --- For the engine's code --- */
+/* --- Helpers for write engines --- */
 
-/* All that is ready; the caller gives it to the kernel. */
+/* Removes and returns the list of ready requests, which the caller must submit. */
 struct io_request *write_buffers_take_ready(struct write_buffers *w);
-/* s has come home from the kernel with res, a count or -errno. The first failure is told. */
+/*
+ * Processes a completion, where `res` is a byte count or -errno. Only the sink's first error is
+ * stored in `err`.
+ */
 void write_buffers_completed(struct write_buffers *w, struct io_request *s, int res,
                              struct dc_err *err);
-/* End of a batch: what goes on is submitted, or counted home after a failure. */
+/*
+ * Call after a batch of completions. Resubmits unfinished requests, or releases them after an
+ * error.
+ */
 int write_buffers_reaped(struct write_buffers *w, bool failed_before, struct dc_err *err);
-/* Nothing new is done from now on; what is ready is counted home. */
+/* Marks the sink as failed and releases all unsubmitted requests. */
 void write_buffers_stop(struct write_buffers *w);
