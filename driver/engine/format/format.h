@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/format.h - which image format a source is in, and the stages that read them. */
+/* format/format.h - detects a source's format, and provides the stages for raw images. */
 #pragma once
 #include <stddef.h>
 
@@ -7,44 +7,50 @@
 #include "decant/stage.h"
 #include "format/image_format.h"
 
-/* So many first bytes decide (tar's magic stands at 257); fewer when the source is shorter. */
+/* Leading bytes needed to detect a format. The tar magic is at offset 257. */
 #define DC_MAGIC_BYTES 512
 
 /*
- * Recognise the format by the first bytes: sets ret->format, and ret->virtual_bytes where the
- * head tells it (raw: ret->served_bytes). What has no magic is "raw", or "html" or "text" where it is nothing else.
+ * Detects the format from the first bytes. Sets `ret->format`, and `ret->virtual_bytes` if
+ * known (`ret->served_bytes` for raw data). Data without a magic number is "html" or "text" if
+ * it looks like that, otherwise "raw".
  */
 void dc_format_recognise(const void *head, size_t len, struct dc_source_info *ret);
 
 /*
- * May it be filled, once unpacked if it is compressed? DC_UNSUPPORTED names the format and says what to do instead; DC_BAD_INPUT
- * when there are no bytes at all or they are text.
+ * Checks that the detected format is a supported image or compression. Fails with
+ * DC_UNSUPPORTED and advice for other formats, and with DC_BAD_INPUT for text or an empty
+ * source.
  */
 int dc_format_check(const struct dc_source_info *info, const void *head, size_t len,
                     struct dc_err *err);
 
 /*
- * Bytes as they are: gathers what comes from up into whole blocks, so that only the last span
- * is shorter than block_bytes (or than the puller's buffer). Holes pass as ZERO spans, in multiples
- * of 4 KiB but the last; a block behind one is as long as the buffer, wherever it begins. Buffers
- * that may be kept go up as they are, of block_bytes at most. Takes no ownership of up.
+ * Opens a stage that regroups raw data from `up` into blocks. Every data span but the last
+ * fills `block_bytes`, or the caller's buffer if that is smaller, even when it follows a hole.
+ * Holes become zero spans, in multiples of 4 KiB except at the end. Buffers that may be kept
+ * are passed to `up` and must not exceed `block_bytes`. Does not take ownership of `up`.
  */
 int dc_format_raw_open(struct dc_stage *up, size_t block_bytes, struct dc_stage **ret,
                        struct dc_err *err);
 
-/*
- * Looks at the end of a raw image as it passes: removes the footer of a fixed VHD, and refuses
- * what format/image_format.h knows.
- */
+/* Whether an apparently raw image may end with the footer of a fixed VHD. */
 
 enum dc_raw_footer {
-    DC_FOOTER_NONE, /* the size of the disk is settled: a footer is refused */
+    DC_FOOTER_NONE, /* The disk size is already final, so a footer is an error. */
     DC_FOOTER_POSSIBLE,
-    DC_FOOTER_REQUIRED, /* DC_BAD_INPUT without one */
+    DC_FOOTER_REQUIRED, /* Fail with DC_BAD_INPUT if there is no footer. */
 };
 
-/* On a raw image. total: bytes of it, 0: not known. */
+/*
+ * Opens a stage that checks the end of a raw image. It strips the footer of a fixed VHD, and
+ * rejects the formats that dc_trailer_check() detects. `total` is the file size, or 0 if
+ * unknown.
+ */
 int dc_raw_end_open(struct dc_stage *up, uint64_t total, enum dc_raw_footer footer,
                     struct dc_stage **ret, struct dc_err *err);
-/* Whether there was a footer; known once st has ended. *ret_padding: bytes before it that have passed, and are not of the disk. */
+/*
+ * Returns true if a VHD footer was found. Call after the stage has ended. `*ret_padding` is the
+ * number of delivered bytes between the disk's end and the footer.
+ */
 bool dc_raw_end_has_footer(const struct dc_stage *st, uint64_t *ret_padding);

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/image_format.h - what a format of disk images has to bring, so that all else can read it.
+ * format/image_format.h - the interface that each disk image format implements.
  *
- * To add a format: a file with its `struct dc_image_format`, a row in format/magic.c, and
- * its magic in format/magic.c. Its three functions are
+ * To add a format, define its `struct dc_image_format`, and add it and its magic number to the
+ * tables in format/magic.c. The main functions are:
  *
- *     parse     the first bytes: what the image is, whether it can be read, and a dc_image_head
- *     walk      the tables: one step from the start of the volume to its end, in extents
- *     stream    for sources that cannot seek; NULL where each table stands before its blocks
+ *   parse     validates the header and fills in a `dc_image_head`
+ *   walk      converts the next table entries to extents, in disk order
+ *   stream    reads from an unseekable source (NULL if the tables precede the data)
  *
- * Windows over large tables, the order of reading, resuming and checksums are the
- * caller's. Failures are DC_CORRUPT for what contradicts the format and DC_UNSUPPORTED for what
- * others read; they name the format, say what was found and expected, and what to do.
+ * The caller handles oversized tables, read order, resuming and checksums. Use DC_CORRUPT for
+ * invalid images, and DC_UNSUPPORTED for valid ones that cannot be read. Error messages give
+ * the format, what was found and expected, and what to do.
  */
 #pragma once
 #include "decant/source.h"
@@ -22,54 +22,58 @@
 struct dc_image_load;
 
 struct dc_image_stream_options {
-    uint32_t block;        /* of the sink, as in dc_image_load_options                      */
-    size_t memory_bytes;   /* for what the tables say; at least 64 KiB                   */
-    unsigned threads;      /* as in dc_image_read_options                                   */
-    const char *spill_dir; /* for a file without a name, made when it is needed; copied  */
-    uint64_t spill_bytes;  /* at most                                                    */
-    const char *advice;    /* to the one who asked, where that is not enough; copied     */
+    uint32_t block;      /* The sink's block size, as in `dc_image_load_options`. */
+    size_t memory_bytes; /* Memory for table data, at least 64 KiB. */
+    unsigned threads;    /* Decompression threads, as in `dc_image_read_options`. */
+    /* Directory for an unnamed temporary file, created on demand. Copied. */
+    const char *spill_dir;
+    uint64_t spill_bytes; /* Size limit for the temporary file. */
+    /* Advice to add to the error if the image cannot be streamed. Copied. */
+    const char *advice;
 };
 
 struct dc_image_format {
-    const char *name; /* as dc_format_recognise() and users call it: "qcow2" */
+    const char *name; /* The name that users and dc_format_recognise() use, such as "qcow2". */
     /*
-     * The first bytes of the file, whose length is file_bytes (UINT64_MAX: not known). Sets all of
-     * *ret but its format, and of *ret_info what it understands: both also where it fails with
-     * DC_UNSUPPORTED, for `decant inspect`. Fewer than DC_IMAGE_HEAD_BYTES: that is all there is.
+     * Parses the start of the file. `file_bytes` is UINT64_MAX if unknown, and `len` is less
+     * than DC_IMAGE_HEAD_BYTES only for a shorter file. Sets `*ret`, except for its format, and
+     * the known fields of `*ret_info`. Both are also set on DC_UNSUPPORTED, for `decant
+     * inspect`.
      */
     int (*parse)(const void *head, size_t len, uint64_t file_bytes, struct dc_image_head *ret,
                  struct dc_image_info *ret_info, struct dc_err *err);
     /*
-     * NULL where parse() is enough. Else that may set ret->more: these bytes come next, fewer where
-     * the file ends. Changes *h, *info, and h->more, which it may set again.
+     * Optional. Parses the range that the previous call requested in `h->more`, which is short
+     * if the file ends first. Updates `*h` and `*info`, and may request another range.
      */
     int (*parse_more)(const void *bytes, size_t len, uint64_t file_bytes,
                       struct dc_image_head *h, struct dc_image_info *info, struct dc_err *err);
     /*
-     * NULL where the first bytes tell the format. Else: whether a file of so many bytes that begins as
-     * a raw image does may be of this one. parse_more() then gets its last DC_IMAGE_TAIL_BYTES, and a
-     * head of zeros but for the format, which it sets to NULL where it is none. sure: however unlikely,
-     * for who can look at no cost.
+     * Optional, for formats identified by a footer. Returns true if an apparently raw file of
+     * this size may have one. `sure` means that checking is free, so unlikely sizes count too.
+     * parse_more() then receives the last DC_IMAGE_TAIL_BYTES and a header with no parsed
+     * fields, and clears `h->format` if there is no footer.
      */
     bool (*may_end)(uint64_t file_bytes, bool sure);
-    /* See format/image_load.h. */
+    /* Converts the next table entries to extents. See format/image_load.h. */
     int (*walk)(struct dc_image_load *load, struct dc_err *err);
     /*
-     * up stands at byte 0 and is read to its end. Scattered whole blocks as from
-     * dc_format_image_open(); keeps no buffers. DC_UNSUPPORTED when bytes that have passed are
-     * needed once more, DC_EXHAUSTED when options allow too little.
+     * Opens a stage that reads `up` sequentially from byte 0 to its end. Like
+     * dc_format_image_open(), it delivers whole blocks in any order, but it keeps no buffers.
+     * Fails with DC_UNSUPPORTED if it would have to seek back, and with DC_EXHAUSTED if it
+     * exceeds the limits in `options`.
      */
     int (*stream)(struct dc_stage *up, const struct dc_image_head *h,
                   const struct dc_image_stream_options *options, struct dc_loop *loop,
                   struct dc_waker waker, struct dc_stage **ret, struct dc_err *err);
 };
 
-/* Which of them a file may be by its length alone, as may_end says; NULL: none. */
+/* Returns the format whose footer a file of this size may have, or NULL. See `may_end`. */
 const struct dc_image_format *dc_image_format_by_end(uint64_t file_bytes, bool sure);
-/* By its name; NULL: none that is read through tables (raw is not). */
+/* Finds a format by name. Returns NULL for "raw" and for unknown names. */
 const struct dc_image_format *dc_image_format_find(const char *name);
 
-/* "raw, qcow2 or vdi", with that conjunction. */
+/* Lists the supported formats for messages, as in "raw, qcow2 or vdi". */
 #define DC_IMAGE_NAMES 128
 const char *dc_image_format_names(const char *conjunction, char ret[DC_IMAGE_NAMES]);
 
@@ -80,32 +84,33 @@ extern const struct dc_image_format dc_image_vdi;
 extern const struct dc_image_format dc_image_vhd;
 
 /*
- * Whether tail (512 bytes) can be the footer of a fixed image that has so many bytes before it. *ret_padding: the
- * last of them that are not of the disk.
+ * Returns true if the 512 bytes at `tail` are a valid footer for a fixed VHD, at file offset
+ * `before`. `*ret_padding` is the gap between the disk's end and the footer.
  */
 bool dc_vhd_is_footer(const void *tail, uint64_t before, uint64_t *ret_padding);
 
-/* --- Files that begin as a raw image might, and whose last bytes tell that they are none --- */
+/* --- Unsupported formats that can only be recognized by their end --- */
 
 /*
- * tail: the last DC_IMAGE_TAIL_BYTES of a file of file_bytes, which is not read as a fixed VHD. DC_UNSUPPORTED and
- * DC_CORRUPT name what it is.
+ * Checks the last DC_IMAGE_TAIL_BYTES of a file that is being read as raw. Fails with
+ * DC_UNSUPPORTED or DC_CORRUPT if they reveal another format.
  */
 int dc_trailer_check(const void *tail, uint64_t file_bytes, struct dc_err *err);
 
-/* Only for dc_image_format_by_end(): it reads nothing, and refuses as above. */
+/* A pseudo-format for dc_image_format_by_end() that only runs dc_trailer_check(). */
 extern const struct dc_image_format dc_image_trailer;
 
 /*
- * Reads an image from start to end, in a format whose table comes before all blocks,
- * such as VDI and VHD.
+ * Reads an image from start to end, in a format whose table comes before all blocks, such as
+ * VDI and VHD.
  *
- * The table is kept in memory, and blocks are delivered in the order of the file. No temporary file is needed.
+ * The table is kept in memory, and blocks are delivered in the order of the file. No temporary
+ * file is needed.
  */
 
 /*
- * See struct dc_image_format, `stream`: used for formats that have none. DC_UNSUPPORTED: the table is larger
- * than half of the memory.
+ * The default for `dc_image_format.stream`. Pulls fail with DC_UNSUPPORTED if the table needs
+ * more than half of the memory.
  */
 int image_stream_open(struct dc_stage *up, const struct dc_image_head *h,
                       const struct dc_image_stream_options *options, struct dc_loop *loop,

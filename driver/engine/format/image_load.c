@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/image_load.c - a map of an image, from the tables in its file. */
+/* format/image_load.c - builds an image's cluster map from its allocation tables. */
 #include "format/image_load.h"
 
 #include <assert.h>
@@ -10,7 +10,7 @@
 #include "base/num.h"
 #include "format/image_map_builder.h"
 
-/* --- Pieces of the file, one after the other, from a stage that seeks --- */
+/* --- Reading small ranges --- */
 
 void image_fetch_begin(struct image_fetch *f, uint64_t off, uint64_t len, const char *what)
 {
@@ -35,7 +35,7 @@ enum dc_pull image_fetch(struct image_fetch *f, struct dc_stage *up, struct dc_e
     if (!f->sought && range_ask(f, up, err) != 0)
         return DC_PULL_FAIL;
     while (f->have < f->len) {
-        uint64_t before = f->off + f->have - f->at; /* bytes that nobody wants */
+        uint64_t before = f->off + f->have - f->at; /* Bytes to skip first. */
         size_t cap = before > 0 ? (size_t)DC_MIN(before, (uint64_t)f->room) : f->len - f->have;
         struct dc_span piece = {.buf = f->buf + f->have, .cap = cap};
         enum dc_pull got = dc_stage_pull(up, &piece, err);
@@ -48,7 +48,7 @@ enum dc_pull image_fetch(struct image_fetch *f, struct dc_stage *up, struct dc_e
                           f->at, f->what);
             return DC_PULL_FAIL;
         }
-        assert(piece.len <= piece.cap); /* sources tell of holes in pieces of the buffer */
+        assert(piece.len <= piece.cap); /* Without `whole_holes`, a hole fits the buffer. */
         f->at += piece.len;
         if (before > 0)
             continue;
@@ -144,12 +144,12 @@ int image_load_add(struct dc_image_load *load, struct image_extent *e, struct dc
     return map_builder_add(&load->build, e, err);
 }
 
-/* Fetch as many entries from n on as there is room for, and as are of use. */
+/* Requests the remaining table entries from `n` on, as many as fit in the buffer. */
 static int flat_want(struct dc_image_load *load, const struct image_flat *flat, uint64_t at,
                      uint64_t n, struct dc_err *err)
 {
     uint64_t size = load->build.map->head.virtual_bytes;
-    uint64_t left = (size - 1) / flat->block_bytes + 1 - n; /* entries of blocks */
+    uint64_t left = (size - 1) / flat->block_bytes + 1 - n; /* Blocks remaining. */
     uint64_t entries = left + (flat->skips > 0 ? left / flat->skips + 1 : 0);
     uint64_t most = load->tables[IMAGE_TABLE_INNER].room / flat->entry_bytes;
     uint64_t bytes = DC_MIN(entries, most) * flat->entry_bytes;
@@ -195,7 +195,7 @@ int image_load_flat(struct dc_image_load *load, const struct image_flat *flat,
     return 0;
 }
 
-/* --- For those who fill --- */
+/* --- Loading a map --- */
 
 static enum dc_pull table_fetch(struct dc_image_load *load, struct dc_err *err)
 {
@@ -210,8 +210,8 @@ static enum dc_pull table_fetch(struct dc_image_load *load, struct dc_err *err)
 }
 
 /*
- * Where a stretch of the index begins: past those that have nothing for this map. Extents end
- * there, so that they are the same ones whichever stretches a window looks at.
+ * At the start of an index region, skips the regions that have nothing for this map. Extents
+ * are always split at region boundaries, so that every window sees the same extents.
  */
 static int stretch_begin(struct dc_image_load *load, struct dc_err *err)
 {

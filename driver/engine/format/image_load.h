@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/image_load.h - a map of an image, from the tables in its file.
+ * format/image_load.h - builds an image's cluster map from its allocation tables.
  *
- * A format brings one function, `walk`: it looks at the entry of the volume's byte load->guest and
+ * A format provides a `walk` function, which looks up the table entry for the disk offset
+ * `load->guest`. If image_load_entry() has the entry in memory, `walk` passes its extent to
+ * image_load_add(), and may continue with the following entries. Otherwise it requests the
+ * table with image_load_want() and returns.
  *
- *     the entry is at hand (image_load_entry)     adds what it says (image_load_add), and may go
- *                                                 on with the entries behind it that are at hand
- *     it is not                                   asks for bytes of a table (image_load_want)
+ * `walk` is called until `load->guest` reaches the end of the disk. Tables are read through
+ * fixed buffers, so memory use does not depend on the image's size. If the map does not fit in
+ * memory, it is built in several windows, and the same entries are walked again.
  *
- * and returns. It is called again until load->guest has come to the end of the volume. Tables are
- * looked at through a window, so that neither their size nor the image's costs memory. The same
- * bytes may be walked several times: an image whose map is larger than the memory comes in windows.
- *
- * A format with one table for all of the volume, with an entry a block, calls image_load_flat().
+ * A format with a single table of one entry per block can use image_load_flat().
  */
 #pragma once
 #include "decant/stage.h"
@@ -20,112 +19,132 @@
 #include "format/image_map_builder.h"
 
 /*
- * Pieces of the file, one after the other, from a stage that seeks.
+ * State for reading a series of small ranges from a seekable stage.
  *
- * A request to a server takes as long as many bytes. So the range that is asked for may go on
- * behind a piece, and the next ones are read from it as long as they lie in their order.
+ * Requests to a server are expensive, so the range requested upstream may extend beyond the
+ * current read. Later reads use it as long as they move forward within it.
  */
 
 struct image_fetch {
-    uint64_t off;     /* of the piece                                        */
-    size_t len;       /* bytes wanted, > 0                                   */
-    uint8_t *buf;     /* stays put until all are there                       */
-    size_t room;      /* of buf, >= len                                      */
-    const char *what; /* "the L1 table": for texts                          */
-    size_t have;      /* bytes there                                         */
-    bool sought;      /* it is in the range that is being read               */
-    uint64_t range;   /* !sought: where the range may end; up to the end of the piece: there */
-    uint64_t at, end; /* up stands at at, and brings what is before end; 0, 0: not known   */
+    uint64_t off;     /* File offset to read. */
+    size_t len;       /* Bytes to read, at least 1. */
+    uint8_t *buf;     /* Destination. Must stay valid until the read completes. */
+    size_t room;      /* Capacity of `buf`, at least `len`. */
+    const char *what; /* Description for error messages, such as "the L1 table". */
+    size_t have;      /* Bytes read so far. */
+    bool sought;      /* The open upstream range covers this read, so no seek is needed. */
+    uint64_t range;   /* If a seek is needed, request at least up to this offset. */
+    uint64_t at, end; /* Upstream position and end of its range. Both are 0 if unknown. */
 };
 
-/* The next piece; f is all zeros at first. If it is not `sought`, the caller may set its range. */
+/*
+ * Starts the next read. `f` must be zeroed before first use. If `f->sought` is false
+ * afterwards, the caller may set `f->range`.
+ */
 void image_fetch_begin(struct image_fetch *f, uint64_t off, uint64_t len, const char *what);
-/* SPAN: all of it is there. END does not occur: a file that ends before is DC_CORRUPT. */
+/*
+ * Continues the read, and returns DC_PULL_SPAN once it is complete. An early end of file fails
+ * with DC_CORRUPT.
+ */
 enum dc_pull image_fetch(struct image_fetch *f, struct dc_stage *up, struct dc_err *err);
 
-/* --- The tables --- */
-
-/* --- For those who fill --- */
+/* --- Loading a map --- */
 
 /*
- * Reads the tables through up, which must seek; borrowed until close. h: as its format has parsed
- * it. before: the window before this one, which is not the last; it is freed, also after a failure.
- * NULL: the first.
+ * Starts loading the map of the image with header `h`. `up` must be seekable and outlive the
+ * loader. `before` is NULL for the first window. Otherwise it is the previous window's map,
+ * which must not be the last, and is freed even on failure.
  */
 int dc_image_load_open(struct dc_stage *up, const struct dc_image_head *h,
                        const struct dc_image_load_options *options, struct dc_image_map *before,
                        struct dc_image_load **ret, struct dc_err *err);
-/* SPAN: *ret is the caller's. WAIT: up's waker tells when. END does not occur. */
+/*
+ * Continues loading. On DC_PULL_SPAN, the caller owns the map in `*ret`. After DC_PULL_WAIT,
+ * call again when the source wakes. Never returns DC_PULL_END.
+ */
 enum dc_pull dc_image_load_step(struct dc_image_load *load, struct dc_image_map **ret,
                                 struct dc_err *err);
-void dc_image_load_close(struct dc_image_load *load); /* NULL is allowed */
+void dc_image_load_close(struct dc_image_load *load); /* Accepts NULL. */
 
-/* A say in which tables it may read. -1 and *err: not these bytes of the file. */
+/* Called before a table is read. Set `*err` and return -1 to forbid reading that file range. */
 typedef int image_load_guard(void *arg, uint64_t off, uint64_t len, struct dc_err *err);
 void image_load_set_guard(struct dc_image_load *load, image_load_guard *guard, void *arg);
 
 /* --- For formats --- */
 
-/* Bytes of a table that are at hand. */
+/* A buffered part of an allocation table. */
 struct image_table {
-    uint64_t off;     /* in the file                                           */
-    size_t len, room; /* bytes there, 0: none; and that there is memory for    */
+    uint64_t off;     /* File offset. */
+    size_t len, room; /* Valid bytes in `buf`, and its capacity. */
     uint8_t *buf;
-    bool fresh; /* just fetched: the format may look at all of it, and clear this */
-    bool note;  /* the format's own                                          */
+    /* Set after each read, so that the format can validate the data once and clear it. */
+    bool fresh;
+    bool note; /* A flag for the format's own use. */
 };
 
-/* OUTER for what tells where tables are, or what is read once; INNER for entries of blocks. */
+/*
+ * The outer buffer holds table directories and other metadata. The inner one holds block
+ * entries.
+ */
 enum { IMAGE_TABLE_OUTER, IMAGE_TABLE_INNER, IMAGE_TABLES };
 enum { IMAGE_OUTER_ROOM = 64 * 1024, IMAGE_INNER_ROOM = 1024 * 1024 };
 
 struct dc_image_load {
-    uint64_t guest; /* what is looked up next; image_load_add() moves it on              */
+    uint64_t guest; /* Next disk offset to look up. Advanced by image_load_add(). */
     struct image_table tables[IMAGE_TABLES];
-    struct map_builder build; /* build.map: the head, the file's length, the sink's block */
-    struct image_fetch fetch; /* its range may be set after image_load_want()             */
-    /* What stands below is for format/image_load.c alone. */
+    /* `build.map` provides the header, the file size and the sink's block size. */
+    struct map_builder build;
+    struct image_fetch fetch; /* A format may set `fetch.range` after image_load_want(). */
+    /* The remaining fields are private to format/image_load.c. */
     struct dc_stage *up;
-    uint64_t begun;             /* where the stretch of the index that it is in begins */
-    struct image_table *wanted; /* being fetched; NULL: none                           */
-    image_load_guard *guard;    /* NULL: all may be read */
+    uint64_t begun;             /* Disk offset where the current index region starts. */
+    struct image_table *wanted; /* The table being read, or NULL. */
+    image_load_guard *guard;    /* NULL permits all reads. */
     void *guard_arg;
 };
 
-/* Bytes off..off+len of the file from table `which`; NULL: they have to be asked for. */
+/*
+ * Returns `len` bytes at file offset `off` from table buffer `which`, or NULL if they are not
+ * buffered.
+ */
 const uint8_t *image_load_entry(const struct dc_image_load *load, unsigned which, uint64_t off,
                                 size_t len);
 /*
- * Fetch len bytes at off into table `which` before walk is called again; 0 < len <= its room. what:
- * "the L1 table", for texts, not copied. A file that ends before them is DC_CORRUPT.
+ * Requests `len` bytes at `off` for table buffer `which`, to be read before the next call to
+ * `walk`. `len` must be nonzero and fit the buffer. `what` describes the table in errors and is
+ * not copied. An early end of file gives DC_CORRUPT.
  */
 void image_load_want(struct dc_image_load *load, unsigned which, uint64_t off, uint64_t len,
                      const char *what);
-/* Whether the guard allows it; to be asked before a table is wanted. */
+/* Runs the guard callback, if any. Call before image_load_want(). */
 int image_load_allowed(const struct dc_image_load *load, uint64_t off, uint64_t len,
                        struct dc_err *err);
-/* Bytes of the volume from load->guest to where extents are cut in any case. */
+/*
+ * Returns the distance from `load->guest` to the end of its index region, which no extent may
+ * cross.
+ */
 uint64_t image_load_stretch(const struct dc_image_load *load);
 /*
- * The next extent of the volume, which begins at load->guest (e->guest is set from it). Extents
- * that touch become one run, in the file and in the volume; they need not end at blocks of the sink.
+ * Adds the extent that starts at `load->guest`, and sets `e->guest` accordingly. Extents that
+ * are adjacent both on the disk and in the file are merged. They need not be block-aligned.
  */
 int image_load_add(struct dc_image_load *load, struct image_extent *e, struct dc_err *err);
 
-/* One table for all of the volume. */
+/* Describes a single-level table that covers the whole disk. */
 struct image_flat {
-    const char *what; /* "the block table", for texts                    */
-    uint64_t off;     /* of the table in the file                        */
+    const char *what; /* Description for error messages, such as "the block table". */
+    uint64_t off;     /* File offset of the table. */
     uint32_t entry_bytes;
-    uint64_t block_bytes; /* of the volume, in each entry: a power of two    */
-    uint64_t skips;       /* an entry of another kind follows so many; 0: none do */
+    uint64_t block_bytes; /* Disk bytes per entry, a power of two. */
+    uint64_t skips; /* If nonzero, one unrelated entry follows every `skips` block entries. */
     /*
-     * What entry n says of the block at the volume's byte n * block_bytes, which has len bytes: sets
-     * kind, host and, if it is PACKED, bytes; *ret is ZEROS. Checks that they are in the file.
+     * Decodes entry `n`, which covers `len` bytes at disk offset n * block_bytes. `*ret`
+     * defaults to zeros. For an allocated block, sets `kind`, `host` and, if compressed,
+     * `bytes`, and checks that the data lies within the file.
      */
     int (*entry)(const struct dc_image_load *load, const uint8_t *entry, uint64_t n,
                  uint64_t len, struct image_extent *ret, struct dc_err *err);
 };
-/* A step of walk. */
+/* Implements `walk` for a single-level table. */
 int image_load_flat(struct dc_image_load *load, const struct image_flat *flat,
                     struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/image_map.c - what is done with a map: counting, skipping, sharing out. */
+/* format/image_map.c - counts, sorts and trims the runs of a cluster map. */
 #include "format/image_map.h"
 
 #include <stdlib.h>
@@ -28,7 +28,7 @@ bool dc_image_map_has_packed(const struct dc_image_map *map)
 void dc_image_map_total(const struct dc_image_map *map, struct dc_image_total *ret)
 {
     struct dc_image_total t = {0};
-    uint64_t mixed_to = 0; /* behind the last block that was counted */
+    uint64_t mixed_to = 0; /* End of the last partial block counted. */
 
     for (size_t i = 0; i < map->zeros + map->data + map->mixed; i++) {
         const struct dc_image_run *r = &map->runs[i];
@@ -39,7 +39,7 @@ void dc_image_map_total(const struct dc_image_map *map, struct dc_image_total *r
         }
         if (r->kind == DC_IMAGE_DATA || r->kind == DC_IMAGE_PACKED) {
             t.data += image_run_bytes(map, r);
-        } else if (r->guest >= mixed_to) { /* all of its block comes as data */
+        } else if (r->guest >= mixed_to) { /* A partial block is delivered entirely as data. */
             uint64_t begin = dc_align_down(r->guest, map->block);
             uint64_t left = map->head.virtual_bytes - begin;
 
@@ -50,15 +50,15 @@ void dc_image_map_total(const struct dc_image_map *map, struct dc_image_total *r
     *ret = t;
 }
 
-/* --- Skip --- */
+/* --- Skipping written ranges --- */
 
 struct skip {
     struct dc_image_map *map;
     dc_image_durable *durable;
     void *arg;
-    struct dc_image_run *to; /* NULL: only count */
+    struct dc_image_run *to; /* Output array, or NULL to only count the runs. */
     size_t n;
-    size_t splits; /* how many runs may still become two */
+    size_t splits; /* How many more runs may be split in two. */
 };
 
 static void keep_run(struct skip *s, const struct dc_image_run *r, uint64_t from, uint64_t to)
@@ -78,10 +78,11 @@ static void keep_run(struct skip *s, const struct dc_image_run *r, uint64_t from
     s->n++;
 }
 
-/* Keep what is not durable of a run that can be cut at blocks. */
+/* Keeps the unwritten parts of a run, splitting it at block boundaries. */
 static void skip_cut(struct skip *s, const struct dc_image_run *r)
 {
-    uint64_t at = 0, kept = 0, bytes = r->bytes; /* before kept all is decided */
+    /* Everything before `kept` has been processed. */
+    uint64_t at = 0, kept = 0, bytes = r->bytes;
 
     while (at < bytes) {
         uint64_t len = bytes - at;
@@ -101,7 +102,7 @@ static void skip_cut(struct skip *s, const struct dc_image_run *r)
     keep_run(s, r, kept, bytes);
 }
 
-/* A cluster comes whole, or not at all. */
+/* Keeps a compressed cluster unless all of it is already written. */
 static void skip_packed(struct skip *s, const struct dc_image_run *r)
 {
     uint64_t bytes = image_run_bytes(s->map, r), at = 0;
@@ -117,7 +118,10 @@ static void skip_packed(struct skip *s, const struct dc_image_run *r)
     }
 }
 
-/* spare: as splits; zeros, which cost less than data to write again, have half of them. */
+/*
+ * Filters all runs and counts the result by class. `spare` is the number of splits allowed.
+ * Zeros get at most half, since they are cheaper to rewrite than data.
+ */
 static void skip_all(struct skip *s, size_t spare, size_t ret_n[3])
 {
     const struct dc_image_map *m = s->map;
@@ -136,7 +140,7 @@ static void skip_all(struct skip *s, size_t spare, size_t ret_n[3])
             skip_cut(s, r);
         else if (r->kind == DC_IMAGE_PACKED)
             skip_packed(s, r);
-        else /* a block of pieces is cheaper to write again than to look up */
+        else /* Rewriting a partial block is cheaper than checking it. */
             keep_run(s, r, 0, r->bytes);
         ret_n[i < m->zeros ? 0 : i < m->zeros + m->data ? 1 : 2] += s->n - before;
         before = s->n;

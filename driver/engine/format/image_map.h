@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/image_map.h - images whose blocks stand in a table, whatever the format: what their heads
- * say, a map of where the volume's bytes lie in the file, and the stage that brings them.
+ * format/image_map.h - format-independent access to images with allocation tables: the parsed
+ * header, a map from disk offsets to file offsets, and the stage that reads the data.
  *
- *     dc_image_format_find()     what reads the format, see format/image_format.h
- *     dc_image_load_*()          a map of the guest's bytes, from the tables in the file
- *     dc_image_map_skip()        without what is durable already
- *     dc_format_image_open()     the stage
+ *   dc_image_format_find()    finds the format (format/image_format.h)
+ *   dc_image_load_open()      builds the map from the tables
+ *   dc_image_map_skip()       removes ranges that are already written
+ *   dc_format_image_open()    reads the rest
  */
 #pragma once
 #include <stdbool.h>
@@ -19,119 +19,138 @@
 struct dc_image_format;
 struct dc_loop;
 
-/* --- Head --- */
+/* --- Header --- */
 
-/* So many first bytes hold the header of most formats, and the names that errors quote. */
+/* Enough for the header of most formats, including file names quoted in errors. */
 #define DC_IMAGE_HEAD_BYTES 4096
-#define DC_IMAGE_OWN        512 /* bytes of a header as its format keeps it */
+#define DC_IMAGE_OWN        512 /* Space for a format's private header data. */
 
-/* What the first bytes of an image say. Plain data, which may be copied. */
+/* A parsed image header. It may be copied by value. */
 struct dc_image_head {
-    const struct dc_image_format *format; /* NULL: it is no such image                       */
-    uint64_t virtual_bytes;               /* of the volume                                   */
-    uint64_t table_covers;                /* of which one table tells; a power of two        */
-    uint64_t tables_off;                  /* of the file: no table is before it              */
-    uint32_t cluster_bytes;               /* that a PACKED run unpacks to, a power of two, of
-                                             half as many bytes of the file or more; 0: the
-                                             format has none                                 */
-    enum dc_block_kind packing;           /* how PACKED runs are compressed                  */
-    bool packed_loosely; /* PACKED extents have as many bytes as there may be: a run ends where
-                            the next one begins                                              */
-    bool exclusive; /* no byte of the file is in two places of the volume: else it is corrupt */
-    /* Bytes of the file that the format has to see as well before all this is known; 0: none. */
+    const struct dc_image_format *format; /* NULL for raw data. */
+    uint64_t virtual_bytes;               /* Size of the disk. */
+    uint64_t table_covers;                /* Disk bytes covered by one table, a power of two. */
+    uint64_t tables_off;                  /* No required table lies before this file offset. */
+    /*
+     * Decompressed size of a cluster, a power of two, or 0 if the format has no compression. A
+     * compressed cluster takes at most twice this size in the file.
+     */
+    uint32_t cluster_bytes;
+    enum dc_block_kind packing; /* Compression method of the clusters. */
+    /*
+     * Compressed sizes are only upper bounds, so each cluster is cut off where the next one
+     * begins.
+     */
+    bool packed_loosely;
+    bool exclusive; /* The format forbids mapping the same file data to two disk offsets. */
+    /*
+     * A file range that must be parsed before the header is complete. `len` is 0 if there is
+     * none.
+     */
     struct {
         uint64_t off;
         uint32_t len;
     } more;
-    _Alignas(uint64_t) unsigned char own[DC_IMAGE_OWN]; /* the format's alone                */
+    _Alignas(uint64_t) unsigned char own[DC_IMAGE_OWN]; /* Private to the format. */
 };
 
-/* Bytes of the guest in the PACKED run at guest: fewer at the image's end. */
+/*
+ * Returns the decompressed size of the cluster at disk offset `guest`. The last cluster may be
+ * short.
+ */
 uint32_t dc_image_guest_bytes(const struct dc_image_head *h, uint64_t guest);
 
 /* --- Map --- */
 enum dc_image_kind {
     DC_IMAGE_ZEROS,
     DC_IMAGE_DATA,
-    DC_IMAGE_PACKED,       /* one compressed cluster                                         */
-    DC_IMAGE_MIXED,        /* data that begins or ends inside a block of the sink            */
-    DC_IMAGE_MIXED_PACKED, /* a compressed cluster smaller than such a block                 */
+    DC_IMAGE_PACKED,       /* One compressed cluster. */
+    DC_IMAGE_MIXED,        /* Data that covers only part of a sink block. */
+    DC_IMAGE_MIXED_PACKED, /* A compressed cluster smaller than a sink block. */
 };
 
 struct dc_image_run {
-    uint64_t guest, host; /* bytes from the start of the volume, of the file */
-    uint64_t bytes : 56;  /* of the file; ZEROS: of the volume               */
-    uint64_t kind : 8;    /* enum dc_image_kind                              */
+    uint64_t guest, host; /* Disk offset and file offset. */
+    uint64_t bytes : 56;  /* Length in the file, or on the disk for zeros. */
+    uint64_t kind : 8;    /* An `enum dc_image_kind`. */
 };
 
 /*
- * Runs of the image, in the order in which they are read: ZEROS in order of guest, then DATA and
- * PACKED in order of host, then both MIXED in order of guest. All of them where the memory allows;
- * else the one who fills takes them window by window. Windows are cut from that order, not from the
- * volume: however the clusters are scattered, the file is read once, from its begin to its end.
+ * A map lists an image's runs (extents) in reading order: zeros by disk offset, then data and
+ * compressed clusters by file offset, then partial blocks by disk offset. If they do not fit in
+ * memory, that list is split into windows with one map each. The file is thus read once from
+ * start to end, however scattered its clusters are.
  */
 struct image_index;
 struct dc_image_map {
     struct dc_image_head head;
-    uint64_t file_bytes, gap_bytes; /* as it was loaded with                        */
-    uint32_t block;           /* bytes: ZEROS, DATA and PACKED begin and end at its multiples */
-    bool first;               /* nothing is before it                                         */
-    bool last;                /* nothing is behind it                                         */
-    struct dc_image_run next; /* !last: the first run that is not in it              */
-    uint64_t data_end;        /* of the file: where the last DATA and PACKED run ends */
+    uint64_t file_bytes, gap_bytes; /* Copied from `dc_image_load_options`. */
+    /* The sink's block size. All runs except partial blocks are aligned to it. */
+    uint32_t block;
+    bool first;               /* This map is the image's first window. */
+    bool last;                /* This map is the image's last window. */
+    struct dc_image_run next; /* First run of the next window, unless `last` is set. */
+    uint64_t data_end; /* File offset where the last data run or compressed cluster ends. */
     struct dc_image_run *runs;
-    size_t zeros, data, mixed; /* so many of each                                     */
-    size_t max;                /* runs that there is room for                         */
-    struct image_index *index; /* what the tables have told, for the next window      */
+    size_t zeros, data, mixed; /* Number of runs in each class. */
+    size_t max;                /* Maximum number of runs. */
+    struct image_index *index; /* Summary of the tables, passed on to the next window. */
 };
 
-/* What a map is loaded with: see format/image_load.h. */
+/* Options for dc_image_load_open(). */
 struct dc_image_load_options {
-    uint64_t file_bytes; /* UINT64_MAX: not known                                     */
-    uint64_t gap_bytes;  /* of the file: up reads them as fast as it seeks            */
-    uint32_t block;      /* of the sink: a power of two, 512 to 1 MiB                 */
-    size_t memory_bytes; /* for the map; at least 64 KiB. 8 MiB hold any usual image  */
+    uint64_t file_bytes; /* File size, or UINT64_MAX if unknown. */
+    uint64_t gap_bytes;  /* Reading this many bytes costs as much as a seek. */
+    uint32_t block;      /* The sink's block size: a power of two from 512 bytes to 1 MiB. */
+    /* Memory for the map, at least 64 KiB. 8 MiB is enough for typical images. */
+    size_t memory_bytes;
 };
 
-void dc_image_map_free(struct dc_image_map *map); /* NULL is allowed */
-/* Bytes of the volume that are zeros and that are not. */
+void dc_image_map_free(struct dc_image_map *map); /* Accepts NULL. */
+/* Disk bytes that a map covers with zeros and with data. */
 struct dc_image_total {
     uint64_t zeros, data;
 };
 void dc_image_map_total(const struct dc_image_map *map, struct dc_image_total *ret);
-/* Whether compressed clusters are in it. */
+/* Returns true if the map has any DC_IMAGE_PACKED run. */
 bool dc_image_map_has_packed(const struct dc_image_map *map);
 
 /*
- * Whether the volume's bytes at run->guest + at are durable; *ret_len (in: how many are asked about)
- * becomes how many from there on are alike, > 0.
+ * Returns true if the data at disk offset `run->guest + at` is already written. Reduces
+ * `*ret_len` to the nonzero length for which that answer holds.
  */
 typedef bool dc_image_durable(void *arg, const struct dc_image_run *run, uint64_t at,
                               uint64_t *ret_len);
 enum dc_image_skip {
-    DC_IMAGE_SKIP_ALL,  /* or fail, where there is no memory to cut it so finely       */
-    DC_IMAGE_SKIP_MOST, /* what is durable in the middle of runs may stay, to be read again */
+    DC_IMAGE_SKIP_ALL, /* Skip everything written, or fail if that needs too many runs. */
+    /* If memory is short, written ranges in the middle of runs may be read again. */
+    DC_IMAGE_SKIP_MOST,
 };
-/* Drop what is durable, in whole blocks and clusters, before any stage is open. False: no memory. */
+/*
+ * Removes already written blocks and clusters from the map. Call before opening a stage on it.
+ * Returns false if out of memory.
+ */
 bool dc_image_map_skip(struct dc_image_map *map, enum dc_image_skip how,
                        dc_image_durable *durable, void *arg);
 
 /* --- Reading --- */
 struct dc_image_read_options {
-    unsigned threads; /* that unpack compressed clusters; 0: one per processor, up to 4 */
+    unsigned threads; /* Decompression threads, or 0 for one per CPU (at most 4). */
     /*
-     * Read every byte of the file once and in order, as a digest below wants it: the map must be
-     * of the whole image. DC_UNSUPPORTED where clusters are shared or cut, so that it takes
-     * more than one look at the file.
+     * Read the entire file once and in order, as an upstream digest requires. Fails with
+     * DC_UNSUPPORTED if the map does not cover the whole image, or if shared clusters or
+     * partial blocks would need a second pass.
      */
     bool whole;
 };
 
 /*
- * The bytes of the map, scattered, each span (but at the image's end) whole blocks; up must seek,
- * and stands at 0 if options->whole. The caller's buffers are equal in size, a multiple of the block;
- * kept ones come back in any order. map and up are borrowed until close, after which up can be
- * used again. waker runs on loop (NULL: nobody is woken), when a thread has something.
+ * Opens a stage that delivers the map's ranges in any order, as whole blocks except at the
+ * image's end. `up` must be seekable, and at offset 0 if `options->whole` is set.
+ *
+ * The caller's buffers must all have the same size, a multiple of the block size. Kept buffers
+ * come back in any order. `map` and `up` are borrowed until the stage is closed. `waker` runs
+ * on `loop`, unless that is NULL, when a decompression thread has output.
  */
 int dc_format_image_open(struct dc_stage *up, const struct dc_image_map *map,
                          const struct dc_image_read_options *options, struct dc_loop *loop,
@@ -142,7 +161,7 @@ int dc_format_image_open(struct dc_stage *up, const struct dc_image_map *map,
 enum image_class { IMAGE_CLASS_ZEROS, IMAGE_CLASS_DATA, IMAGE_CLASS_MIXED };
 
 enum image_class image_run_class(const struct dc_image_run *r);
-/* Bytes of the guest in a run. */
+/* Returns the number of disk bytes that a run covers. */
 uint64_t image_run_bytes(const struct dc_image_map *map, const struct dc_image_run *r);
-/* The order of a map, as qsort(3) wants it: both are struct dc_image_run. */
+/* qsort() comparator that puts `dc_image_run` entries in reading order. */
 int image_run_compare(const void *a_at, const void *b_at);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/image_map_builder.c - extents of the guest become runs of whole blocks, and what is left.
+ * format/image_map_builder.c - turns an image's extents into block-aligned runs.
  *
- * Extents that touch in guest and file are one. What of them begins or ends inside a block of the
- * sink is cut off as MIXED: such a block is put together from its pieces.
+ * Extents that are adjacent on the disk and in the file are merged. Their unaligned ends become
+ * DC_IMAGE_MIXED runs, from which whole sink blocks are assembled later.
  */
 #include "format/image_map_builder.h"
 
@@ -17,9 +17,10 @@
 #include "format/image_format.h"
 #include "format/image_map.h"
 
-/* --- In which tables to look for the runs of a window --- */
+/* --- The region index --- */
 
-enum { STRETCHES_MOST = 16384 }; /* 384 KiB: two tables of the usual size each in 10 TiB */
+/* Limits the index to 384 KiB. On a 10 TiB disk, each region then covers two typical tables. */
+enum { STRETCHES_MOST = 16384 };
 
 struct image_index *image_index_new(const struct dc_image_head *h, uint32_t block)
 {
@@ -50,7 +51,10 @@ void image_index_add(struct image_index *x, const struct dc_image_run *run)
     s->host_to = DC_MAX(s->host_to, run->host);
 }
 
-/* Runs of a class in order of guest. */
+/*
+ * Returns true if region `i` overlaps [from, to) for a class of runs that is sorted by disk
+ * offset.
+ */
 static bool guest_needs(const struct image_index *x, size_t i, enum image_class class,
                         const struct dc_image_run *from, const struct dc_image_run *to)
 {
@@ -85,9 +89,9 @@ bool image_index_needs(const struct image_index *x, size_t i, const struct dc_im
 
 /* --- The builder --- */
 
-enum { ROOM_FIRST = 1024 }; /* runs: most images need fewer                    */
-enum { BLOCKS_LEAST = 4 };  /* that there is room for, whatever pieces they have */
-enum { PIECE_LEAST = 512 }; /* bytes: nothing in the format is smaller         */
+enum { ROOM_FIRST = 1024 }; /* Initial capacity in runs, enough for most images. */
+enum { BLOCKS_LEAST = 4 };  /* A map has room for at least this many fully fragmented blocks. */
+enum { PIECE_LEAST = 512 }; /* No extent is smaller than a sector. */
 
 int map_builder_open(const struct dc_image_head *h, const struct dc_image_load_options *options,
                      struct dc_image_map *before, struct map_builder *ret, struct dc_err *err)
@@ -103,7 +107,7 @@ int map_builder_open(const struct dc_image_head *h, const struct dc_image_load_o
         map->block = options->block;
         map->first = !before;
         map->last = true;
-        /* Half of it, as qsort(3) may copy what it sorts. */
+        /* Use only half of the memory, since qsort() may copy the array. */
         map->max = DC_MAX(options->memory_bytes / 2 / sizeof *map->runs, least);
         map->index = before ? dc_steal(before->index) : image_index_new(h, options->block);
     }
@@ -119,7 +123,9 @@ int map_builder_open(const struct dc_image_head *h, const struct dc_image_load_o
     return dc_fail(err, DC_NO_MEMORY, 0, "map of an image");
 }
 
-/* Full: the runs of the second half are for later windows, and what is like them is no more added. */
+/*
+ * Makes room in a full map by leaving its second half, and all later runs, to the next window.
+ */
 static void second_half_drop(struct map_builder *b)
 {
     struct dc_image_map *map = b->map;
@@ -127,7 +133,8 @@ static void second_half_drop(struct map_builder *b)
 
     qsort(map->runs, b->n, sizeof *map->runs, image_run_compare);
     map->next = map->runs[keep];
-    if (image_run_class(&map->next) == IMAGE_CLASS_MIXED) { /* a block is of one window */
+    /* Keep all parts of a block in the same window. */
+    if (image_run_class(&map->next) == IMAGE_CLASS_MIXED) {
         map->next.guest = dc_align_down(map->next.guest, map->block);
         while (keep > 0 && image_run_compare(&map->runs[keep - 1], &map->next) >= 0)
             keep--;
@@ -162,7 +169,7 @@ static int run_add(struct map_builder *b, enum dc_image_kind kind, uint64_t gues
     const struct dc_image_run run = {
         .guest = guest,
         .host = host,
-        .bytes = bytes & ((1ull << 56) - 1), /* a volume of 2^56 bytes has no cluster there */
+        .bytes = bytes & ((1ull << 56) - 1), /* Truncate to the width of the bit field. */
         .kind = (uint8_t)kind,
     };
 
@@ -177,12 +184,13 @@ static int run_add(struct map_builder *b, enum dc_image_kind kind, uint64_t gues
     return 0;
 }
 
-/* The whole blocks of an extent, and what it has before and behind them. */
+/* Adds an extent as a run of whole blocks, plus runs for its unaligned start and end. */
 static int extent_add(struct map_builder *b, const struct image_extent *e, struct dc_err *err)
 {
     uint64_t block = b->map->block, end = e->guest + e->len;
     uint64_t first = dc_align_up(e->guest, block), last = dc_align_down(end, block);
-    bool zeros = e->kind == DC_IMAGE_ZEROS; /* its parts of blocks are where nothing is put */
+    /* Unaligned zeros need no run, because partial blocks start out zeroed. */
+    bool zeros = e->kind == DC_IMAGE_ZEROS;
 
     first = DC_MIN(first, end);
     if (end == b->map->head.virtual_bytes)
@@ -232,7 +240,9 @@ bool map_builder_needs(const struct map_builder *b, size_t i)
                              b->map->last ? NULL : &b->map->next);
 }
 
-/* Runs are in order. What is behind a compressed cluster is not its own. */
+/*
+ * Ends each compressed cluster where the next one starts in the file. The runs must be sorted.
+ */
 static void loose_runs_cut(struct map_builder *b)
 {
     struct dc_image_map *map = b->map;
@@ -249,7 +259,7 @@ static void loose_runs_cut(struct map_builder *b)
     }
 }
 
-/* Where the last run in the file ends, and whether one begins before the end of another. */
+/* Sets `map->data_end`, and rejects overlapping runs if the format forbids them. */
 static int data_check(const struct map_builder *b, struct dc_err *err)
 {
     struct dc_image_map *map = b->map;

@@ -1,39 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/image_map_builder.h - builds a map from the extents of an image, which come in the order of the disk.
+ * format/image_map_builder.h - builds a map from the extents of an image, which come in the
+ * order of the disk.
  *
- * A map is sorted by the position in the file. If it does not fit into memory, it keeps the runs that come first in
- * the file: when it is full, the second half is dropped, and left to the map of the next window.
+ * A map is sorted by the position in the file. If it does not fit into memory, it keeps the
+ * runs that come first in the file: when it is full, the second half is dropped, and left to
+ * the map of the next window.
  */
 #pragma once
 #include "format/image_map.h"
 
 /*
- * In which tables to look for the runs of a window.
+ * Index entry for one region of the disk. The regions are equal in size and consist of whole
+ * tables.
  *
- * A volume is looked at in equal stretches of whole L2 tables. What the first look at a stretch has
- * told spares later windows the others: of an image in any usual order each table is read about
- * twice, however many windows there are.
+ * The first pass records where each region's data lies in the file, so that later windows can
+ * skip irrelevant regions. In a typical image, each table is then read about twice, however
+ * many windows there are.
  */
 
 struct image_stretch {
-    uint64_t host_from, host_to; /* DATA and PACKED begin in there; from > to: there are none */
-    bool known, mixed;           /* it was looked at as a whole; and has MIXED runs           */
+    /*
+     * Lowest and highest file offset at which a data run starts. host_from > host_to if there
+     * is none.
+     */
+    uint64_t host_from, host_to;
+    /* Whether the region has been fully scanned, and whether it has partial blocks. */
+    bool known, mixed;
 };
 
 struct image_index {
-    uint64_t bytes; /* of the volume in each stretch, a power of two */
+    uint64_t bytes; /* Disk bytes per region, a power of two. */
     size_t n;
     struct image_stretch stretch[];
 };
 
-/* NULL: no memory. */
+/* Returns NULL if out of memory. */
 struct image_index *image_index_new(const struct dc_image_head *h, uint32_t block);
-/* This run is in the stretch that has its first byte. */
+/* Records a run in the region that contains its first byte. */
 void image_index_add(struct image_index *x, const struct dc_image_run *run);
 /*
- * Whether stretch i may have a run from `from` on (NULL: from the first) and before `to` (NULL: to
- * the last).
+ * Returns true if region `i` may have a run in [from, to) in reading order. A NULL bound is
+ * unlimited.
  */
 bool image_index_needs(const struct image_index *x, size_t i, const struct dc_image_run *from,
                        const struct dc_image_run *to);
@@ -41,28 +49,32 @@ bool image_index_needs(const struct image_index *x, size_t i, const struct dc_im
 /* --- The builder --- */
 
 struct image_extent {
-    enum dc_image_kind kind; /* ZEROS, DATA or PACKED                */
+    enum dc_image_kind kind; /* DC_IMAGE_ZEROS, DC_IMAGE_DATA or DC_IMAGE_PACKED. */
     uint64_t guest, host;
-    uint64_t len;   /* bytes of the guest, > 0               */
-    uint64_t bytes; /* PACKED: of the file                   */
+    uint64_t len;   /* Length on the disk, at least 1. */
+    uint64_t bytes; /* Compressed size, for DC_IMAGE_PACKED. */
 };
 
 struct map_builder {
     struct dc_image_map *map;
-    struct image_extent open; /* the last extent, which the next one may extend; len 0: none */
-    size_t n, room;           /* runs so far; allocated */
-    struct dc_image_run from; /* !map->first: runs before this one were in earlier maps */
-    uint64_t data_end;        /* !map->first: data_end of the map before */
+    /* Pending extent that the next one may extend. Empty if `len` is 0. */
+    struct image_extent open;
+    size_t n, room; /* Runs used and allocated. */
+    /* Runs before this one belong to earlier windows, if there are any. */
+    struct dc_image_run from;
+    uint64_t data_end; /* `data_end` of the previous window's map, or 0. */
 };
 
-/* options: its file_bytes, block and memory_bytes. before: as in dc_image_load_open(). */
+/* Starts an empty map. `before` is the previous window's map, as for dc_image_load_open(). */
 int map_builder_open(const struct dc_image_head *h, const struct dc_image_load_options *options,
                      struct dc_image_map *before, struct map_builder *ret, struct dc_err *err);
 int map_builder_add(struct map_builder *b, const struct image_extent *e, struct dc_err *err);
-/* Do not join the next extent with the last one, so that extents are the same in all windows. */
+/*
+ * Do not join the next extent with the last one, so that extents are the same in all windows.
+ */
 int map_builder_cut(struct map_builder *b, struct dc_err *err);
-/* Whether stretch i of the index can have runs for this map. */
+/* Returns true if index region `i` may have runs for this map. */
 bool map_builder_needs(const struct map_builder *b, size_t i);
-/* Sort the map; *ret is the caller's. */
+/* Sorts and validates the map. The caller owns `*ret`. */
 int map_builder_finish(struct map_builder *b, struct dc_image_map **ret, struct dc_err *err);
 void map_builder_drop(struct map_builder *b);

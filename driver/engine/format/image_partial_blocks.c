@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/image_partial_blocks.c - blocks of the sink that are put together from pieces of the file.
+ * format/image_partial_blocks.c - assembles sink blocks from fragments scattered in the file.
  *
- * Clusters and subclusters smaller than the sink's block are rare, and mostly come in rows that
- * make whole blocks. What is left is gathered here, a batch of blocks at a time: its pieces are
- * read in the order of the file and copied to where they belong.
+ * Clusters and subclusters smaller than a sink block are rare, and usually merge into whole
+ * blocks. The remaining ones are handled here in batches of blocks. The fragments of a batch
+ * are read in file order and copied into place.
  */
 #include "format/image_read.h"
 
@@ -22,24 +22,25 @@ enum { BATCH = 256 * 1024, FILE_BYTES = 256 * 1024, GAP = 64 * 1024 };
 
 struct part {
     const struct dc_image_run *run;
-    size_t to; /* bytes from the begin of the batch's memory */
+    size_t to; /* Destination offset in the batch's buffer. */
 };
 
 struct partial_blocks {
     struct dc_stage *up;
     const struct dc_image_map *map;
-    size_t at, last; /* runs: the next one that is in no batch, and behind the last */
+    size_t at, last; /* Range of map runs not yet assigned to a batch. */
 
-    size_t slots, used;              /* blocks that fit in the batch, that are in it  */
-    uint64_t *block;                 /* [slots] which they are, rising: guest / block */
-    uint8_t *blocks;                 /* [slots] their bytes                           */
-    struct part *parts;              /* in order of the file                          */
-    size_t n_parts, parts_max, read; /* of which so many are read        */
-    size_t given;                    /* blocks handed out                */
-    bool ready;                      /* all parts of the batch are there */
+    size_t slots, used; /* Capacity and size of the batch, in blocks. */
+    uint64_t *block;    /* Disk block number of each slot, in ascending order. */
+    uint8_t *blocks;    /* Data of the blocks in the batch. */
+    struct part *parts; /* The batch's fragments, in file order. */
+    /* Fragments in the batch, their limit, and how many have been read. */
+    size_t n_parts, parts_max, read;
+    size_t given; /* Blocks of the batch already delivered. */
+    bool ready;   /* All fragments of the batch have been read. */
 
-    struct image_fetch fetch; /* a window of the file          */
-    size_t window;            /* parts in it; 0: there is none */
+    struct image_fetch fetch; /* The current read from the file. */
+    size_t window;            /* Fragments covered by `fetch`, or 0 if it is idle. */
     uint8_t *file, *cluster;
     size_t file_max;
     struct dc_block_decoder *decoder;
@@ -57,7 +58,7 @@ int partial_blocks_new(struct dc_stage *up, const struct dc_image_map *map,
     m->at = map->zeros + map->data;
     m->last = m->at + map->mixed;
     m->slots = DC_MAX(BATCH / map->block, 1u);
-    m->parts_max = m->slots * (map->block / 512); /* a cluster has 512 bytes at least */
+    m->parts_max = m->slots * (map->block / 512); /* A fragment has at least 512 bytes. */
     m->file_max = DC_MAX((size_t)FILE_BYTES, 2 * (size_t)map->block);
     m->block = calloc(m->slots, sizeof *m->block);
     m->blocks = malloc(m->slots * map->block);
@@ -100,7 +101,7 @@ static int part_compare(const void *a_at, const void *b_at)
     return a->to < b->to ? -1 : a->to > b->to;
 }
 
-/* The next blocks, and what they are made of. False: there are none. */
+/* Collects the next batch of blocks and their fragments. Returns false if none are left. */
 static bool batch_next(struct partial_blocks *m)
 {
     uint64_t size = m->map->block;
@@ -127,7 +128,7 @@ static bool batch_next(struct partial_blocks *m)
     return true;
 }
 
-/* Whether a run is close behind end, which becomes its own. */
+/* If `run` starts at most `gap` bytes after `*end`, moves `*end` past it and returns true. */
 static bool is_next(const struct dc_image_run *run, uint64_t gap, uint64_t *end)
 {
     if (run->host < *end || run->host - *end > gap)
@@ -136,7 +137,10 @@ static bool is_next(const struct dc_image_run *run, uint64_t gap, uint64_t *end)
     return true;
 }
 
-/* Where the file is read to without a gap: by the rest of the batch, and by those behind it. */
+/*
+ * Returns how far to extend the upstream request to cover nearby fragments of this and later
+ * batches.
+ */
 static uint64_t range_end(const struct partial_blocks *m, uint64_t end)
 {
     uint64_t gap = DC_MAX(m->map->gap_bytes / 2, (uint64_t)GAP);
@@ -150,7 +154,7 @@ static uint64_t range_end(const struct partial_blocks *m, uint64_t end)
     return end;
 }
 
-/* As many of the next parts as are near each other in the file. */
+/* Starts one read for as many of the next fragments as lie close together in the file. */
 static void window_next(struct partial_blocks *m)
 {
     const struct part *first = &m->parts[m->read];
@@ -204,7 +208,7 @@ static enum dc_pull batch_read(struct partial_blocks *m, struct dc_err *err)
     return DC_PULL_SPAN;
 }
 
-/* The next blocks that are neighbours, as many as fit. */
+/* Delivers as many consecutive blocks as fit in the span. */
 static void batch_give(struct partial_blocks *m, struct dc_span *span)
 {
     uint64_t size = m->map->block, off = m->block[m->given] * size;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/image_read.c - an image as spans: zeros, clusters in the order of the
- * file, then blocks that are made of pieces.
+ * format/image_read.c - delivers an image's zeros, then its clusters in file order, then its
+ * partial blocks.
  *
- * Plain clusters land in the puller's buffers. Compressed ones are read into tasks, which threads
- * unpack into the puller's buffers: those that are kept, or by way of a buffer of their own.
+ * Uncompressed clusters are read directly into the caller's buffers. Compressed ones are
+ * decompressed by threads, directly into the caller's buffers if those may be kept, and
+ * otherwise through a private buffer.
  */
 #include <assert.h>
 #include <inttypes.h>
@@ -16,33 +17,33 @@
 #include "format/image_read.h"
 #include "net/wakeup.h"
 
-/* A buffer of the puller's. */
+/* A buffer borrowed from the caller. */
 struct image_buffer {
     void *buf;
     size_t cap;
 };
 
-/* Something that the stage above has borrowed and will fill. */
+/* A buffer lent to the upstream stage, which will fill it. */
 struct image_request {
     enum {
         REQUEST_GAP,
         REQUEST_DATA,
-        REQUEST_PACKED, /* the next bytes of a task's in: not the puller's buffer  */
-        REQUEST_MARK,   /* nothing to fill: a task that is full once those before are */
-        REQUEST_IDLE,   /* only passed up to get another back                            */
+        REQUEST_PACKED, /* Reads compressed data into a task's input buffer. */
+        REQUEST_MARK,   /* No data. The task is ready once the earlier requests complete. */
+        REQUEST_IDLE,   /* Lent only to make upstream return an older buffer. */
     } kind;
-    void *at;                  /* what was borrowed, and len bytes of it           */
-    size_t len;                /*                                              */
-    struct image_buffer whole; /* GAP, DATA, IDLE: where at comes from         */
-    uint64_t guest;            /* DATA                                         */
-    struct image_task *task;   /* PACKED, MARK                                 */
-    bool last;                 /* of the task                                  */
+    void *at; /* The memory to fill, of size `len`. */
+    size_t len;
+    struct image_buffer whole; /* The caller's buffer that contains `at`, if any. */
+    uint64_t guest;            /* Disk offset, for REQUEST_DATA. */
+    struct image_task *task;   /* For REQUEST_PACKED and REQUEST_MARK. */
+    bool last;                 /* This request completes the task's input. */
 };
 
-/* One pull of the puller's. */
+/* State of one pull. */
 struct image_turn {
     struct dc_span *span;
-    bool used; /* its buffer is the stage's now */
+    bool used; /* The stage has taken the caller's buffer. */
 };
 
 struct image_read {
@@ -51,50 +52,48 @@ struct image_read {
     struct dc_image_read_options options;
     struct dc_wakeup wakeup;
     bool wakeup_open;
-    struct unpack_threads *pool; /* made when the first compressed cluster comes */
-    unsigned tasks;              /* of it; 0: there are no compressed clusters   */
+    struct unpack_threads *pool; /* Created for the first compressed cluster. */
+    unsigned tasks; /* Number of tasks in the pool, or 0 if nothing is compressed. */
     enum { READ_ZEROS, READ_RUNS, READ_MIXED } phase;
-    size_t zero; /* next run of ZEROS */
+    size_t zero; /* Index of the next run of zeros. */
     struct partial_blocks *mixed;
 
     struct read_order route;
-    struct image_limits limits; /* known from the first pull on: data 0 until then */
-    size_t cap;                 /* of the puller's buffers                         */
-    bool window;                /* open: up stands in it                           */
-    bool direct;                /* in this window, up keeps                        */
-    bool breaking;              /* this window ends here; the rest of it is the next one */
-    bool ended;                 /* whole: up has answered END                      */
+    struct image_limits limits; /* Set on the first pull. */
+    size_t cap;                 /* Size of the caller's buffers. */
+    bool window;                /* A file range is being read from upstream. */
+    bool direct;                /* Upstream keeps and fills our buffers in this range. */
+    bool breaking; /* End the current range early, and read the rest after a new seek. */
+    bool ended;    /* Upstream has returned DC_PULL_END. */
 
-    struct image_task *filling;       /* batch that is being read                 */
-    struct image_piece batch;         /* its piece                                */
-    size_t filled;                    /* bytes of it that are read or asked for */
-    uint8_t tail[IMAGE_SHARED_BYTES]; /* last bytes of the compressed clusters so far */
-    struct image_task *giving;        /* unpacked, handed out in pieces           */
+    struct image_task *filling; /* The task whose input is being read. */
+    struct image_piece batch;   /* Unused. */
+    size_t filled;              /* Input bytes of `filling` read or requested so far. */
+    /* The last compressed sector read, which the next batch may share. */
+    uint8_t tail[IMAGE_SHARED_BYTES];
+    struct image_task *giving; /* The completed task whose output is being delivered. */
     size_t given;
 
-    uint8_t *carry; /* plain: a begun block: the puller's buffer was only borrowed */
+    /* An incomplete block, saved between pulls if the caller's buffer cannot be kept. */
+    uint8_t *carry;
     size_t carried;
 
-    struct image_request *requests;               /* ring, the oldest at first */
-    unsigned first, borrowed, requests_max, real; /* real: neither IDLE nor MARK */
-    struct image_buffer *spare; /* the puller's, idle; room for st.keeps and one */
+    /* Ring of outstanding requests. The oldest is at index `first`. */
+    struct image_request *requests;
+    /* `real` counts the requests that expect data. */
+    unsigned first, borrowed, requests_max, real;
+    struct image_buffer *spare; /* Idle buffers from the caller. Has `st.keeps` + 1 entries. */
     unsigned spares;
-    bool up_waits; /* in this turn: its waker will run */
+    bool up_waits; /* Upstream returned DC_PULL_WAIT during this pull, so its waker will run. */
 };
 
-/*
- * Both ways of reading (format/image_read.c). Answers of a step besides those of a pull: END
- * is "go on, the window may be through".
- */
+/* In the internal read steps below, DC_PULL_END means "no output yet, take another step". */
 
-/*
- * The memory that both ways of reading fill: buffers of the puller,
- * and tasks for compressed clusters.
- */
+/* Minimum size of a decompression task's private output buffer. */
 
 enum { OWN_BYTES = 128 * 1024 };
 
-/* DC_CORRUPT: up has ended before the file does. */
+/* Reports an early end of file: DC_CORRUPT if the size was unknown, otherwise DC_CHANGED. */
 static enum dc_pull image_cut_off(const struct image_read *f, struct dc_err *err)
 {
     if (f->map->file_bytes == UINT64_MAX)
@@ -109,7 +108,7 @@ static enum dc_pull image_cut_off(const struct image_read *f, struct dc_err *err
     return DC_PULL_FAIL;
 }
 
-/* WAIT for the puller; signals the wakeup where nothing else would wake it. */
+/* Returns DC_PULL_WAIT to the caller. Set `wake` if nothing else would wake it. */
 static enum dc_pull image_wait(struct image_read *f, struct image_turn *t, bool wake)
 {
     if (t->used)
@@ -119,7 +118,10 @@ static enum dc_pull image_wait(struct image_read *f, struct image_turn *t, bool 
     return DC_PULL_WAIT;
 }
 
-/* A buffer of the puller's; false: it must give one more. */
+/*
+ * Takes a spare buffer, or the one from this pull. Returns false if the caller must supply
+ * another.
+ */
 static bool image_buffer_take(struct image_read *f, struct image_turn *t,
                               struct image_buffer *ret)
 {
@@ -144,7 +146,7 @@ static void image_buffer_back(struct image_read *f, struct image_turn *t, struct
     f->spare[f->spares++] = b;
 }
 
-/* Answer SPAN with a buffer that was kept before. */
+/* Returns a span in a previously kept buffer, and keeps this pull's buffer in exchange. */
 static enum dc_pull image_give(struct image_read *f, struct image_turn *t,
                                const struct dc_span *s)
 {
@@ -179,7 +181,10 @@ static int pool_make(struct image_read *f, bool keep, struct dc_err *err)
     return unpack_threads_new(&spec, &f->pool, err);
 }
 
-/* A task for the batch of piece p. WAIT: none is free, or no buffer. SPAN: f->filling is set. */
+/*
+ * Starts a decompression task for piece `p`. Returns DC_PULL_SPAN with `f->filling` set, or
+ * DC_PULL_WAIT if no task or buffer is free.
+ */
 static enum dc_pull image_batch_begin(struct image_read *f, struct image_turn *t,
                                       const struct image_piece *p, struct dc_err *err)
 {
@@ -188,14 +193,19 @@ static enum dc_pull image_batch_begin(struct image_read *f, struct image_turn *t
     if (!f->pool) {
         if (pool_make(f, t->span->keep, err) != 0)
             return DC_PULL_FAIL;
-        (void)read_order_piece(&f->route, &f->limits, &batch); /* there is a limit now */
+        /* Recompute the piece with the pool's output limit. */
+        (void)read_order_piece(&f->route, &f->limits, &batch);
     }
     if (!unpack_threads_idle(f->pool) && !unpack_threads_busy(f->pool)) {
-        f->breaking = true; /* all are passed up, and only come back with more of the window */
+        /*
+         * Upstream holds the input buffers of all tasks, and returns them only in exchange for
+         * further reads.
+         */
+        f->breaking = true;
         return DC_PULL_END;
     }
     if (!unpack_threads_idle(f->pool))
-        return image_wait(f, t, false); /* a thread wakes it */
+        return image_wait(f, t, false); /* A decompression thread will wake the caller. */
     struct image_task *task = unpack_threads_take(f->pool, err);
     if (!task)
         return DC_PULL_FAIL;
@@ -219,7 +229,10 @@ static enum dc_pull image_batch_begin(struct image_read *f, struct image_turn *t
     return DC_PULL_SPAN;
 }
 
-/* All bytes of a task are there: to the threads with it. */
+/*
+ * Queues a fully read task for decompression, after adding the bytes it shares with the
+ * previous one.
+ */
 static void image_batch_end(struct image_read *f, struct image_task *task)
 {
     size_t n = DC_MIN(task->len, sizeof f->tail);
@@ -232,12 +245,12 @@ static void image_batch_end(struct image_read *f, struct image_task *task)
 }
 
 /*
- * Reading where the stage above keeps buffers.
+ * Zero-copy reading, for upstream stages that keep buffers.
  *
- * Each piece of the window is borrowed in its turn: data and gaps in buffers of the puller, the bytes
- * of compressed clusters in the memory of their task. Above they are filled in that order. Once
- * all of the window is borrowed, idle buffers bring back those that are still kept; a seek or the END
- * frees the idle ones.
+ * A buffer is lent upstream for each piece in order: the caller's for data and gaps, and a
+ * task's for compressed clusters. Upstream fills them in the same order. After the last piece,
+ * idle buffers are lent to get the filled ones back. A seek or DC_PULL_END then releases the
+ * idle ones.
  */
 
 static void direct_push(struct image_read *f, const struct image_request *l)
@@ -257,7 +270,7 @@ static struct image_request direct_pop(struct image_read *f)
     return l;
 }
 
-/* Nothing is to come any more: what is kept above is ours again. */
+/* Takes back the idle buffers lent upstream, once no more data is expected. */
 static void direct_reclaim(struct image_read *f, struct image_turn *t)
 {
     while (f->borrowed > 0) {
@@ -268,7 +281,7 @@ static void direct_reclaim(struct image_read *f, struct image_turn *t)
     }
 }
 
-/* Pass the puller's buffer up, of which len bytes are to be filled. */
+/* Selects one of the caller's buffers to receive up to `len` bytes. */
 static enum dc_pull choose_buffer(struct image_read *f, struct image_turn *t, uint64_t len,
                                   struct image_request *l)
 {
@@ -279,7 +292,10 @@ static enum dc_pull choose_buffer(struct image_read *f, struct image_turn *t, ui
     return DC_PULL_SPAN;
 }
 
-/* All of the window is asked for. END: and all of it is back. */
+/*
+ * Selects an idle buffer once the whole range is requested. Returns DC_PULL_END when all data
+ * has arrived.
+ */
 static enum dc_pull choose_idle(struct image_read *f, struct image_turn *t,
                                 struct image_request *l)
 {
@@ -292,7 +308,10 @@ static enum dc_pull choose_idle(struct image_read *f, struct image_turn *t,
     return choose_buffer(f, t, UINT64_MAX, l);
 }
 
-/* The next bytes of the batch. END: it has none of its own. */
+/*
+ * Selects the next part of the current task's input. Returns DC_PULL_END if it needs no new
+ * bytes.
+ */
 static enum dc_pull choose_batch(struct image_read *f, struct image_request *l)
 {
     struct image_task *task = f->filling;
@@ -315,7 +334,10 @@ static enum dc_pull choose_batch(struct image_read *f, struct image_request *l)
     return DC_PULL_SPAN;
 }
 
-/* What to pass up next, and for DATA and GAP the piece that it is of. SPAN: *l is set. */
+/*
+ * Selects the next buffer to lend upstream. On DC_PULL_SPAN, `*l` is set, and so is `*p` for
+ * data and gaps.
+ */
 static enum dc_pull choose_next(struct image_read *f, struct image_turn *t,
                                 struct image_request *l, struct image_piece *p,
                                 struct dc_err *err)
@@ -348,7 +370,7 @@ static void direct_commit(struct image_read *f, const struct image_request *l,
     }
 }
 
-/* The oldest borrowed buffer has come back filled. */
+/* Handles the oldest lent buffer when upstream returns it filled. */
 static enum dc_pull direct_complete(struct image_read *f, struct image_turn *t,
                                     struct dc_span *s, struct dc_err *err)
 {
@@ -379,7 +401,7 @@ static enum dc_pull direct_complete(struct image_read *f, struct image_turn *t,
     return DC_PULL_END;
 }
 
-/* One step with kept buffers (format/image_read.c). */
+/* Performs one step of zero-copy reading. */
 static enum dc_pull image_direct_step(struct image_read *f, struct image_turn *t,
                                       struct dc_err *err)
 {
@@ -398,7 +420,7 @@ static enum dc_pull image_direct_step(struct image_read *f, struct image_turn *t
     }
     if (got == DC_PULL_WAIT && !s.buf) {
         direct_commit(f, &l, &p);
-        return DC_PULL_END; /* it may keep one more */
+        return DC_PULL_END; /* Upstream kept the buffer, so try lending another. */
     }
     if (l.kind != REQUEST_PACKED)
         image_buffer_back(f, t, l.whole);
@@ -412,13 +434,13 @@ static enum dc_pull image_direct_step(struct image_read *f, struct image_turn *t
     return DC_PULL_END;
 }
 
-/* --- The stage --- */
+/* Maximum compressed input per task, unless the clusters are very large. */
 
 enum { IN_BYTES = 512 * 1024 };
 
-/* --- Unpacked clusters --- */
+/* --- Delivering decompressed clusters --- */
 
-/* The next piece of what is unpacked and had no borrowed buffer. */
+/* Copies the next part of a task's private output to the caller's buffer. */
 static enum dc_pull give_copy(struct image_read *f, struct image_turn *t)
 {
     struct image_task *task = f->giving;
@@ -438,7 +460,7 @@ static enum dc_pull give_copy(struct image_read *f, struct image_turn *t)
     return DC_PULL_SPAN;
 }
 
-/* What is unpacked. END: nothing is. */
+/* Delivers decompressed data. Returns DC_PULL_END if none is ready. */
 static enum dc_pull give_unpacked(struct image_read *f, struct image_turn *t,
                                   struct dc_err *err)
 {
@@ -465,9 +487,9 @@ static enum dc_pull give_unpacked(struct image_read *f, struct image_turn *t,
     return image_give(f, t, &s);
 }
 
-/* --- Reading where nothing is kept above --- */
+/* --- Reading without lending buffers upstream --- */
 
-/* Bytes of no interest: over the puller's buffer, which is not given back with them. */
+/* Skips a gap, using the caller's buffer as scratch space. */
 static enum dc_pull plain_gap(struct image_read *f, struct image_turn *t,
                               const struct image_piece *p, struct dc_err *err)
 {
@@ -483,7 +505,7 @@ static enum dc_pull plain_gap(struct image_read *f, struct image_turn *t,
     return DC_PULL_END;
 }
 
-/* Whole blocks of a run; what is begun of the next one waits in carry. */
+/* Reads whole blocks of a run, and saves an incomplete one in `f->carry`. */
 static enum dc_pull plain_data(struct image_read *f, struct image_turn *t,
                                const struct image_piece *p, struct dc_err *err)
 {
@@ -497,7 +519,7 @@ static enum dc_pull plain_data(struct image_read *f, struct image_turn *t,
         return image_cut_off(f, err);
     if (got != DC_PULL_SPAN)
         return got;
-    assert(s.len <= s.cap); /* sources tell of holes in pieces of the buffer */
+    assert(s.len <= s.cap); /* Without `whole_holes`, a hole fits the buffer. */
     read_order_take(&f->route, p, s.len);
     if (s.kind == DC_SPAN_ZERO && had == 0 && (s.len % block == 0 || s.len == p->len)) {
         t->span->kind = DC_SPAN_ZERO;
@@ -542,7 +564,10 @@ static enum dc_pull plain_batch(struct image_read *f, struct dc_err *err)
     return DC_PULL_END;
 }
 
-/* The window is read. Whole: what stands above wants to have answered END. */
+/*
+ * Finishes the current range. With `whole`, pulls once more so that upstream stages see the end
+ * of the file.
+ */
 static enum dc_pull plain_end(struct image_read *f, struct image_turn *t, struct dc_err *err)
 {
     if (f->options.whole) {
@@ -576,7 +601,7 @@ static enum dc_pull plain_step(struct image_read *f, struct image_turn *t, struc
         return got == DC_PULL_SPAN ? DC_PULL_END : got;
     }
     if (t->used)
-        return image_wait(f, t, true); /* the next one is read into */
+        return image_wait(f, t, true); /* Get a new buffer from the caller. */
     if (!more)
         return plain_end(f, t, err);
     return p.kind == IMAGE_PIECE_GAP ? plain_gap(f, t, &p, err) : plain_data(f, t, &p, err);
@@ -585,8 +610,9 @@ static enum dc_pull plain_step(struct image_read *f, struct image_turn *t, struc
 /* --- The stage --- */
 
 /*
- * Whole: once the head has passed, which comes as it was looked at; and not where it could take a
- * seek to go on (see `breaking`).
+ * Returns true if zero-copy reading can start. With `whole`, it must wait until the peeked
+ * header has been replayed, and is not used for compressed images, which could force a seek
+ * (see `breaking`).
  */
 static bool can_pass_buffer(const struct image_read *f, const struct dc_span *span)
 {
@@ -594,7 +620,7 @@ static bool can_pass_buffer(const struct image_read *f, const struct dc_span *sp
            (!f->options.whole || (f->tasks == 0 && f->route.pos >= DC_IMAGE_HEAD_BYTES));
 }
 
-/* END: all runs are read and given. */
+/* Delivers data runs and compressed clusters. Returns DC_PULL_END after the last one. */
 static enum dc_pull runs_pull(struct image_read *f, struct image_turn *t, struct dc_err *err)
 {
     for (;;) {
@@ -650,8 +676,8 @@ static enum dc_pull read_pull(struct dc_stage *st, struct dc_span *span, struct 
 
     if (f->cap == 0)
         limits_set(f, span->cap);
-    assert(f->cap == span->cap); /* a puller keeps to one size of buffer */
-    f->up_waits = false;         /* what it was asked before, it may have been woken for */
+    assert(f->cap == span->cap); /* The caller must always use the same buffer size. */
+    f->up_waits = false;         /* An earlier wait may already have ended. */
     if (f->phase == READ_ZEROS) {
         if (f->zero < f->map->zeros) {
             const struct dc_image_run *run = &f->map->runs[f->zero++];
@@ -677,7 +703,8 @@ static void read_close(struct dc_stage *st)
 {
     struct image_read *f = (struct image_read *)st;
 
-    unpack_threads_free(f->pool); /* before the wakeup that its threads signal */
+    /* Stop the threads before closing the wakeup that they signal. */
+    unpack_threads_free(f->pool);
     if (f->wakeup_open)
         dc_wakeup_close(&f->wakeup);
     partial_blocks_free(f->mixed);
@@ -709,11 +736,11 @@ int dc_format_image_open(struct dc_stage *up, const struct dc_image_map *map,
                          const struct dc_image_read_options *options, struct dc_loop *loop,
                          struct dc_waker waker, struct dc_stage **ret, struct dc_err *err)
 {
-    /* For each thread one at work and one behind it, while so many are being read. */
+    /* One running and one queued task per thread, plus the tasks being read. */
     unsigned tasks = dc_image_map_has_packed(map)
                          ? up->keeps + 1 + 2 * unpack_threads_threads(options->threads)
                          : 0;
-    /* One more for what a gap was read into: it is passed up again before any other. */
+    /* One extra buffer is enough for gaps, because it is always reused first. */
     unsigned keeps = up->keeps + tasks + (up->keeps > 0);
 
     if (options->whole && whole_check(map, err) != 0)

@@ -1,93 +1,103 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/image_read.h - what the stage that reads an image is made of: its order, partial blocks, and threads that unpack.
+ * format/image_read.h - internals of the image reading stage: read order, partial blocks and
+ * decompression threads.
  */
 #pragma once
 #include "base/system/thread.h"
 #include "format/image_map.h"
 
-/*
- * In which order the file is read: windows, and in them pieces. Only numbers.
- */
+/* --- Read order. The file is read in windows (one seek each), divided into pieces. --- */
 
-/* Nearer than this the next cluster is read on to, whatever a seek costs. */
+/* Gaps up to this size are always read through, however cheap a seek is. */
 #define IMAGE_GAP_LEAST (16 * 1024)
-/* A compressed cluster's length is told in sectors: the next may begin in its last one. */
+/*
+ * A compressed cluster's size is rounded up to sectors, so the next cluster may start in its
+ * last sector.
+ */
 #define IMAGE_SHARED_BYTES 512
 
 enum image_piece_kind { IMAGE_PIECE_GAP, IMAGE_PIECE_DATA, IMAGE_PIECE_PACKED };
 
 struct image_piece {
     enum image_piece_kind kind;
-    uint64_t off;                   /* of the file                                           */
-    uint64_t len;                   /* bytes to read; PACKED: may be 0                       */
-    uint64_t guest;                 /* DATA: of the first byte; PACKED: of the lowest cluster */
-    const struct dc_image_run *run; /* PACKED: the first of `runs` that go together           */
+    uint64_t off;   /* File offset. */
+    uint64_t len;   /* Bytes to read. May be 0 for compressed clusters in a shared sector. */
+    uint64_t guest; /* Lowest disk offset of the piece. */
+    /* The first of `runs` compressed clusters that are processed together. */
+    const struct dc_image_run *run;
     size_t runs;
-    size_t shared;      /* PACKED: bytes before off that it needs, of the piece before */
-    uint64_t guest_len; /* DATA, PACKED: bytes of the guest                             */
+    size_t shared; /* Compressed bytes before `off` that were read with the previous piece. */
+    uint64_t guest_len; /* Disk bytes covered. Unused for gaps. */
 };
 
 struct read_order {
     const struct dc_image_map *map;
     bool whole;
-    size_t at, end;        /* runs: the next one, and behind the last of this window */
-    uint64_t in_run;       /* bytes of run `at` that are passed                     */
-    uint64_t pos, pos_end; /* of the file: the next byte of the window, and its end */
+    size_t at, end;        /* Range of map runs left in the current window. */
+    uint64_t in_run;       /* Bytes of run `at` already consumed. */
+    uint64_t pos, pos_end; /* File range left in the current window. */
 };
 
 void read_order_init(struct read_order *r, const struct dc_image_map *map, bool whole);
-/* The next window: pos to pos_end; false: there is none. Whole: all of the file, once. */
+/*
+ * Selects the next file range, [pos, pos_end), or returns false if none is left. With `whole`,
+ * there is a single range for the entire file.
+ */
 bool read_order_window(struct read_order *r);
-/* What to limit pieces to. */
+/* Size limits for the pieces that a file is read in. */
 struct image_limits {
-    uint64_t data;    /* bytes of a DATA or GAP piece           */
-    uint64_t out, in; /* of what PACKED clusters unpack to, are */
+    uint64_t data;    /* Maximum size of a data or gap piece. */
+    uint64_t out, in; /* Maximum decompressed and compressed size of a batch of clusters. */
 };
-/* The next piece of the window; false: the window is through. Does not move on. */
+/* Gets the next piece without consuming it. Returns false at the end of the window. */
 bool read_order_piece(const struct read_order *r, const struct image_limits *limits,
                       struct image_piece *ret);
-/* Move on behind a piece, or for GAP and DATA behind its first len bytes. */
+/* Consumes `len` bytes of a piece. A compressed piece must be consumed whole. */
 void read_order_take(struct read_order *r, const struct image_piece *piece, uint64_t len);
-/* Whether one look at the file, from its begin to its end, is enough for all of the map. */
+/* Returns true if one sequential pass over the file can read the whole map. */
 bool read_order_straight(const struct dc_image_map *map);
 
-/* --- Blocks of the sink that are put together from pieces of the file --- */
+/* --- Assembling sink blocks from fragments --- */
 
 struct partial_blocks;
 
-/* Reads through up, which must seek; map and up are borrowed. */
+/* Creates a reader for the map's partial blocks. `up` must be seekable. Both are borrowed. */
 int partial_blocks_new(struct dc_stage *up, const struct dc_image_map *map,
                        struct partial_blocks **ret, struct dc_err *err);
-/* As a stage's pull, without keeping. */
+/* Like dc_stage_pull(), but never keeps the buffer. */
 enum dc_pull partial_blocks_pull(struct partial_blocks *m, struct dc_span *span,
                                  struct dc_err *err);
-void partial_blocks_free(struct partial_blocks *m); /* NULL is allowed */
+void partial_blocks_free(struct partial_blocks *m); /* Accepts NULL. */
 
 /*
- * Threads that unpack compressed clusters.
+ * A pool of threads that decompress clusters.
  *
- * A task goes round: taken by the owner, filled, put; unpacked by a thread; taken back when done,
- * and released. All but the unpacking is the owner's thread.
+ * The caller takes an idle task, fills its input and queues it. After a thread has decompressed
+ * it, the caller collects and releases it. Everything but decompression runs in the caller's
+ * thread.
  */
 
 struct dc_wakeup;
 struct unpack_threads;
 
 struct image_task {
-    struct image_task *next;        /* while it is idle */
-    struct dc_link link;            /* on its way to a thread, and back */
-    const struct dc_image_run *run; /* so many runs that lie together, in any order     */
-    size_t runs;                    /* of the guest                                     */
-    uint64_t guest;                 /* of the lowest of them                            */
-    size_t out_len;                 /* bytes of the guest, once unpacked                */
-    uint8_t *in;                    /* the file from run->host on; the pool's           */
-    size_t shared, len;             /* the owner's: bytes at in, of the task before and
-                                       behind them                                      */
-    void *out;                      /* whole clusters                                   */
-    size_t cap;                     /* the owner's: of the buffer at out                */
-    void *own;                      /* the pool's: where out goes if nothing is borrowed    */
-    struct dc_err err;              /* why it could not be unpacked                     */
+    struct image_task *next; /* Link in the idle list. */
+    struct dc_link link;     /* Link in the queues to and from the threads. */
+    /* Clusters that together form one disk range, in any order. */
+    const struct dc_image_run *run;
+    size_t runs;    /* Number of clusters. */
+    uint64_t guest; /* Lowest disk offset of the clusters. */
+    size_t out_len; /* Disk bytes after decompression. */
+    uint8_t *in;    /* Compressed data, starting at `run->host`. Owned by the pool. */
+    /*
+     * For the caller's use: bytes of `in` copied from the previous task, and bytes newly read.
+     */
+    size_t shared, len;
+    void *out;         /* Output buffer, with room for whole clusters. */
+    size_t cap;        /* For the caller's use: capacity of `out`. */
+    void *own;         /* The pool's output buffer, used if none can be borrowed. */
+    struct dc_err err; /* Decompression error, if any. */
 };
 
 struct unpack_threads_spec {
@@ -95,27 +105,33 @@ struct unpack_threads_spec {
     unsigned threads;
     unsigned tasks;
     size_t in_bytes;
-    size_t out_bytes;         /* of own; 0: none */
-    struct dc_wakeup *wakeup; /* signalled for each task that is done */
+    size_t out_bytes;         /* Size of each task's own output buffer, or 0 for none. */
+    struct dc_wakeup *wakeup; /* Signalled when a task completes. */
 };
 
-/* At most 4 threads, at least 1; asked: 0 for one per processor. */
+/* Returns the number of threads to use, from 1 to 4. If `asked` is 0, uses one per CPU. */
 unsigned unpack_threads_threads(unsigned asked);
 int unpack_threads_new(const struct unpack_threads_spec *spec, struct unpack_threads **ret,
                        struct dc_err *err);
-bool unpack_threads_idle(const struct unpack_threads *p); /* whether there is a task to take */
-struct image_task *unpack_threads_take(struct unpack_threads *p,
-                                       struct dc_err *err);                 /* NULL: failed */
-void unpack_threads_untake(struct unpack_threads *p, struct image_task *t); /* not put */
+/* Returns true if an idle task is available. */
+bool unpack_threads_idle(const struct unpack_threads *p);
+/* Takes an idle task. Returns NULL if out of memory. */
+struct image_task *unpack_threads_take(struct unpack_threads *p, struct dc_err *err);
+/* Returns a task that was never queued to the idle list. */
+void unpack_threads_untake(struct unpack_threads *p, struct image_task *t);
 void unpack_threads_put(struct unpack_threads *p, struct image_task *t);
-struct image_task *unpack_threads_done(struct unpack_threads *p); /* NULL: none */
+/* Returns a completed task, or NULL. */
+struct image_task *unpack_threads_done(struct unpack_threads *p);
 void unpack_threads_release(struct unpack_threads *p, struct image_task *t);
-bool unpack_threads_busy(
-    const struct unpack_threads *p); /* tasks that are put and not released */
-/* Waits for the clusters that are being unpacked. NULL is allowed. */
+/* Returns true if any queued task has not been released yet. */
+bool unpack_threads_busy(const struct unpack_threads *p);
+/* Waits for running tasks and frees the pool. Accepts NULL. */
 void unpack_threads_free(struct unpack_threads *p);
 
-/* One run from in (its bytes) to out (a whole cluster); shared with those who have no threads. */
+/*
+ * Decompresses one cluster from `in` to `out`, which must hold a whole cluster. Also usable
+ * without the pool.
+ */
 struct dc_block_decoder;
 int image_unpack(struct dc_block_decoder *d, const struct dc_image_head *h,
                  const struct dc_image_run *run, const void *in, void *out, struct dc_err *err);

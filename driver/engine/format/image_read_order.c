@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/image_read_order.c - in which order the file is read: windows, and in them pieces. */
+/* format/image_read_order.c - groups a map's runs into ranges to request and pieces to read. */
 #include "format/image_read.h"
 
 #include "base/num.h"
 
-/* Compressed clusters so near each other are unpacked together. */
+/* Compressed clusters at most this far apart can share a batch. */
 enum { PACKED_GAP = 4096 };
 
 void read_order_init(struct read_order *r, const struct dc_image_map *map, bool whole)
@@ -13,8 +13,8 @@ void read_order_init(struct read_order *r, const struct dc_image_map *map, bool 
 }
 
 /*
- * Run i behind the byte at pos, without going back but for a shared sector. spare: bytes that are
- * worth reading for nothing.
+ * Returns true if run `i` can be read from `pos` without seeking: it starts within `spare`
+ * bytes, or in the last sector of the previous compressed cluster.
  */
 static bool is_run_next(const struct read_order *r, size_t i, uint64_t pos, uint64_t spare)
 {
@@ -28,8 +28,8 @@ static bool is_run_next(const struct read_order *r, size_t i, uint64_t pos, uint
 }
 
 /*
- * A gap that is read through costs bytes, a seek time. Not more of the file is read for nothing
- * than for its clusters, however they are scattered.
+ * Returns the largest gap worth reading through instead of seeking. Apart from small gaps, the
+ * wasted bytes never exceed the useful ones.
  */
 static uint64_t gap_spare(const struct dc_image_map *map, uint64_t used, uint64_t read)
 {
@@ -67,9 +67,9 @@ bool read_order_window(struct read_order *r)
 }
 
 /*
- * As many compressed clusters as go into one buffer each of in and out. Writers that compress in
- * threads put neighbours into the file in any order: those that make one piece of the guest go
- * together.
+ * Selects as many compressed clusters as fit the input and output limits and form one
+ * contiguous disk range. Their order does not matter, since multithreaded writers store
+ * neighbouring clusters in any order.
  */
 static void packed_piece(const struct read_order *r, const struct image_limits *limits,
                          struct image_piece *p)
@@ -110,7 +110,7 @@ bool read_order_piece(const struct read_order *r, const struct image_limits *lim
 {
     struct image_piece p = {.kind = IMAGE_PIECE_GAP, .off = r->pos};
 
-    if (r->at == r->end) { /* whole: what is behind the last cluster */
+    if (r->at == r->end) { /* With `whole`, also read the bytes after the last cluster. */
         uint64_t left = r->pos_end - r->pos;
 
         p.len = DC_MIN(left, limits->data);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/image_stream.c - reads an image from start to end, in a format whose table comes before all blocks.
+ * format/image_stream.c - reads an image from start to end, in a format whose table comes
+ * before all blocks.
  */
 #include <assert.h>
 #include <inttypes.h>
@@ -14,19 +15,19 @@
 #include "format/image_load.h"
 
 /*
- * Lets a format seek in a source that cannot: forward by reading on, and back
- * only into the part with the tables, near the start of the file, which is kept in memory.
+ * Emulates seeking in an unseekable source. Forward seeks skip data. Backward seeks work only
+ * within the tables near the start of the file, which are kept in memory.
  */
 
 struct forward_reader {
     struct dc_stage st;
-    const char *format;   /* of the image, for errors */
-    uint64_t at, end;     /* next byte to deliver; end of the range that was sought */
-    uint64_t came;        /* bytes read from up so far */
-    bool keeping;         /* keep what is read; set to false by the owner after the tables */
-    uint64_t first;       /* offset from which bytes are kept */
-    uint8_t *kept;        /* these bytes */
-    size_t n, room, most; /* bytes kept; allocated; allowed */
+    const char *format;   /* Format name for error messages. */
+    uint64_t at, end;     /* Next offset to deliver, and end of the range to read. */
+    uint64_t came;        /* Bytes read from upstream so far. */
+    bool keeping;         /* Save the data that is read. Cleared once the tables are loaded. */
+    uint64_t first;       /* File offset of the saved data. */
+    uint8_t *kept;        /* The saved data. */
+    size_t n, room, most; /* Bytes saved, allocated and allowed. */
 };
 
 enum { ROOM_FIRST = 64 * 1024 };
@@ -64,7 +65,7 @@ static int keep_bytes(struct forward_reader *f, const void *bytes, size_t len,
     return 0;
 }
 
-/* The next bytes of up, at most max. */
+/* Reads up to `max` bytes from upstream, and saves them while the tables are loading. */
 static enum dc_pull read_on(struct forward_reader *f, struct dc_span *span, uint64_t max,
                             struct dc_err *err)
 {
@@ -73,7 +74,7 @@ static enum dc_pull read_on(struct forward_reader *f, struct dc_span *span, uint
 
     if (got != DC_PULL_SPAN)
         return got;
-    assert(piece.len <= piece.cap); /* sources tell of holes in pieces of the buffer */
+    assert(piece.len <= piece.cap); /* Without `whole_holes`, a hole fits the buffer. */
     if (f->keeping && piece.kind == DC_SPAN_ZERO) {
         memset(piece.buf, 0, (size_t)piece.len);
         piece.kind = DC_SPAN_DATA;
@@ -92,7 +93,7 @@ static enum dc_pull forward_pull(struct dc_stage *st, struct dc_span *span, stru
 
     if (f->at >= f->end)
         return DC_PULL_END;
-    if (f->at < f->came) { /* seek has seen that it is kept */
+    if (f->at < f->came) { /* forward_seek() has checked that this range is saved. */
         uint64_t left = DC_MIN(f->first + f->n, f->end) - f->at;
 
         span->kind = DC_SPAN_DATA;
@@ -134,7 +135,7 @@ static int forward_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct 
 
 static void forward_close(struct dc_stage *st)
 {
-    (void)st; /* its owner's */
+    (void)st; /* The stage is embedded in `image_stream`. */
 }
 
 static const struct dc_stage_ops forward_ops = {
@@ -145,7 +146,8 @@ static const struct dc_stage_ops forward_ops = {
 };
 
 /*
- * Reads up from byte 0 on, and keeps `most` bytes of it at most, from `first` on. Keeps no buffers.
+ * Initializes a reader for `up`, which must be at offset 0. It saves at most `most` bytes from
+ * offset `first`, and never keeps the caller's buffers.
  */
 static void forward_init(struct forward_reader *f, struct dc_stage *up, const char *format,
                          uint64_t first, size_t most)
@@ -168,16 +170,19 @@ static void forward_done(struct forward_reader *f)
 /* --- The stream --- */
 
 /*
- * LOAD    the map, or a window of it: the table passes by once, and is kept
- *     READ    the blocks, in the order of the file, as from any file that seeks
- *     DRAIN   what stands behind the last block
+ * A streamed image is read in three phases:
+ *
+ *   LOAD    build the map, or its next window, and keep the table in memory
+ *   READ    deliver the blocks in file order
+ *   DRAIN   read whatever follows the last block
  */
 
 struct image_stream {
     struct dc_stage st;
     struct forward_reader file;
     struct dc_image_head head;
-    struct dc_image_stream_options options; /* without its texts */
+    /* The strings are not copied and must not be used. */
+    struct dc_image_stream_options options;
     struct dc_loop *loop;
     struct dc_waker waker;
     enum { STREAM_LOAD, STREAM_READ, STREAM_DRAIN } phase;
@@ -218,7 +223,7 @@ static enum dc_pull window_load(struct image_stream *s, struct dc_err *err)
     return reader_open(s, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;
 }
 
-/* All that a digest below wants to have seen. */
+/* Reads to the end of the file, so that an upstream digest covers all of it. */
 static enum dc_pull read_rest(struct image_stream *s, struct dc_span *span, struct dc_err *err)
 {
     enum dc_pull got = DC_PULL_SPAN;
@@ -234,7 +239,8 @@ static enum dc_pull read_rest(struct image_stream *s, struct dc_span *span, stru
 static enum dc_pull stream_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
 {
     struct image_stream *s = (struct image_stream *)st;
-    struct dc_span borrowed = {.buf = span->buf, .cap = span->cap}; /* nothing is kept */
+    /* The inner reader must not keep the buffer. */
+    struct dc_span borrowed = {.buf = span->buf, .cap = span->cap};
 
     while (s->phase != STREAM_DRAIN) {
         enum dc_pull got = s->phase == STREAM_LOAD ? window_load(s, err) : DC_PULL_SPAN;

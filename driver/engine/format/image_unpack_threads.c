@@ -15,12 +15,12 @@
 struct unpack_threads {
     struct unpack_threads_spec spec;
     struct dc_threads threads;
-    struct dc_block_decoder *decoders[DC_THREADS_MAX]; /* one for each thread */
+    struct dc_block_decoder *decoders[DC_THREADS_MAX]; /* One per thread. */
     struct dc_channel todo, done;
 
-    /* The owner's. */
+    /* Used only by the calling thread. */
     struct image_task *tasks, *idle;
-    unsigned busy; /* tasks that are put and not released */
+    unsigned busy; /* Tasks queued and not yet released. */
 };
 
 unsigned unpack_threads_threads(unsigned asked)
@@ -39,7 +39,7 @@ int image_decoder_new(const struct dc_image_head *h, struct dc_block_decoder **r
 int image_unpack(struct dc_block_decoder *d, const struct dc_image_head *h,
                  const struct dc_image_run *run, const void *in, void *out, struct dc_err *err)
 {
-    /* The last one may hold no more than the volume has of it. */
+    /* The disk's last cluster may decompress to less than a full cluster. */
     if (dc_block_decoder_run(d, in, (size_t)run->bytes, out,
                              dc_image_guest_bytes(h, run->guest), h->cluster_bytes, err) == 0)
         return 0;
@@ -143,7 +143,7 @@ struct image_task *unpack_threads_take(struct unpack_threads *p, struct dc_err *
 {
     struct image_task *t = p->idle;
 
-    if (!t->in) { /* few images need all tasks */
+    if (!t->in) { /* Allocate lazily, since few images need every task. */
         t->in = malloc(p->spec.in_bytes);
         t->own = p->spec.out_bytes > 0 ? malloc(p->spec.out_bytes) : NULL;
     }

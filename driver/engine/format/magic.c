@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/magic.c - the formats of images, and how their first bytes tell them apart. */
+/* format/magic.c - the supported image formats, and format detection by magic number. */
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +17,7 @@
 #include "format/vhdx.h"
 #include "format/vmdk_descriptor.h"
 
-/* --- The formats whose blocks stand in tables: a row each --- */
+/* --- Formats with allocation tables --- */
 
 static const struct dc_image_format *const formats[] = {
     &dc_image_qcow2, &dc_image_vmdk, &dc_image_vdi, &dc_image_vhd, &dc_image_vhdx,
@@ -54,14 +54,13 @@ const char *dc_image_format_names(const char *conjunction, char ret[DC_IMAGE_NAM
     return ret;
 }
 
-/* --- Their first bytes --- */
+/* --- Magic numbers --- */
 
 /*
- * Formats by their first bytes.
- *
- * Sources of the numbers: qcow2 "docs/interop/qcow2.txt" of QEMU; VDI, VHD, VHDX, VMDK and QED
- * as QEMU's block drivers probe them; gzip RFC 1952; zstd and its skippable frames RFC 8878;
- * xz-file-format 1.2.0; lz4 frame format 1.6; zip APPNOTE 6.3; tar POSIX.1-1988; zlib RFC 1950.
+ * Sources of the magic numbers: QEMU's docs/interop/qcow2.txt, and its block drivers for VDI,
+ * VHD, VHDX, VMDK and QED; RFC 1952 (gzip); RFC 8878 (zstd and its skippable frames);
+ * xz-file-format 1.2.0; LZ4 frame format 1.6; zip APPNOTE 6.3; POSIX.1-1988 (tar); RFC 1950
+ * (zlib).
  */
 
 #define WEB_PAGE "html"
@@ -71,7 +70,8 @@ static const struct magic {
     const char *name;
     size_t off, len;
     const char *bytes;
-    const char *what, *hint; /* "the source is WHAT; ...; HINT"; NULL: it can be unpacked */
+    /* Description and advice for the error message. NULL for supported formats. */
+    const char *what, *hint;
 } magics[] = {
     {"qcow2", 0, 4, "QFI\xfb", NULL, NULL},
 #define CONVERT "convert it with: qemu-img convert -O qcow2"
@@ -104,7 +104,7 @@ static const struct magic {
      "convert it to a raw image with diskutil"},
     {"ffu", 4, 12, "SignedImage ", "a Windows flash image (FFU)",
      "apply it to a VHDX image with dism"},
-/* Backups, and streams that are played into a storage system. */
+/* Backups and replication streams. */
 #define RESTORE(with) "restore it to a raw image first, with " with
     {"vma", 0, 8, "VMA\0\0\0\0\1", "a backup of Proxmox (VMA)",
      "take its disks out with: vma extract"},
@@ -154,7 +154,7 @@ static const struct magic {
     {"7z", 0, 6, "7z\xbc\xaf\x27\x1c", "a 7z archive", "unpack it first"},
     {"zip", 0, 4, "PK\3\4", "a zip archive", "unpack it first with: unzip"},
     {"zip", 0, 4, "PK\5\6", "a zip archive", "unpack it first with: unzip"},
-    /* The first of several files. */
+    /* The first part of a split zip. */
     {"zip", 0, 8, "PK\7\10PK\3\4", "a zip archive", "unpack it first with: unzip"},
     {"rar", 0, 6, "Rar!\x1a\7", "a RAR archive", UNPACK("unrar")},
     {"cab", 0, 8, "MSCF\0\0\0\0", "a cabinet archive", UNPACK("cabextract")},
@@ -186,7 +186,7 @@ static const struct magic {
      "give the key of a backup with --key or spec.decryption.secretRef, or decrypt it first"},
 };
 
-/* Magics with a range in them: "BZh" and a level; 0x184d2a50..5f, a zstd skippable frame. */
+/* Formats without a fixed byte sequence, detected by magic_ranged(). */
 static const struct magic bzip2 = {.name = "bzip2"};
 static const struct magic lzma = {
     .name = "lzma", .what = "compressed with lzma", .hint = UNPACK("xz -d")};
@@ -200,9 +200,9 @@ static const struct magic zlib = {
     .hint = UNPACK("pigz -dz, or a DMG with: qemu-img convert -f dmg")};
 
 /*
- * An .lzma file has no magic: its header is taken for one when all of it is as the programs write it.
- * XZ Utils, doc/lzma-file-format.txt: properties (lc 3, lp 0, pb 2), size of the dictionary (2^n or
- * 2^n + 2^(n-1)), size of the data (or all ones); the coded data begins with a zero byte.
+ * Detects .lzma, which has no magic number, by the header that common tools write: properties
+ * lc=3, lp=0, pb=2; a dictionary size of 2^n or 2^n + 2^(n-1); the data size or all ones; and a
+ * zero byte. See doc/lzma-file-format.txt in XZ Utils.
  */
 static bool is_lzma(const uint8_t *head, size_t len)
 {
@@ -211,16 +211,16 @@ static bool is_lzma(const uint8_t *head, size_t len)
     uint32_t dict = __builtin_bswap32(dc_be32(head + 1));
     uint64_t size = (uint64_t)__builtin_bswap32(dc_be32(head + 9)) << 32 |
                     __builtin_bswap32(dc_be32(head + 5));
-    uint32_t low = dict & (~dict + 1),
-             rest = dict - low; /* the lowest bit, and what is above */
+    /* Split into the lowest set bit and the rest. */
+    uint32_t low = dict & (~dict + 1), rest = dict - low;
 
     return dict >= 4096 && (rest == 0 || rest == 2 * low) &&
            (size == UINT64_MAX || (size > 0 && size < 1ull << 48));
 }
 
 /*
- * A tar from before POSIX has no magic either, but the sum of its first block in octal, with blanks where that
- * stands.
+ * Detects a pre-POSIX tar, which has no magic number, by the octal checksum of its first block.
+ * The checksum field itself counts as spaces.
  */
 static bool is_old_tar(const uint8_t *head, size_t len)
 {
@@ -253,8 +253,9 @@ static const struct magic *magic_ranged(const uint8_t *head, size_t len)
 {
     if (len >= 4 && memcmp(head, "BZh", 3) == 0 && head[3] >= '1' && head[3] <= '9')
         return &bzip2;
+    /* Maximum LZW code size in bits. */
     if (len >= 3 && memcmp(head, "\x1f\x9d", 2) == 0 && (head[2] & 0x60) == 0 &&
-        (head[2] & 0x1f) >= 9 && (head[2] & 0x1f) <= 16) /* bits of a code */
+        (head[2] & 0x1f) >= 9 && (head[2] & 0x1f) <= 16)
         return &compress;
     if (dc_vmdk_is_descriptor(head, len))
         return magic_named("vmdk");
@@ -297,7 +298,10 @@ static bool is_web_page(const char *head, size_t len)
     return false;
 }
 
-/* Bytes of the character at p: UTF-8, printable or white space. 0: it is none. */
+/*
+ * Returns the length of the printable or whitespace UTF-8 character at `p`, or 0 if there is
+ * none.
+ */
 static size_t text_char(const uint8_t *p, size_t len)
 {
     size_t more = p[0] >= 0xf0 ? 3 : p[0] >= 0xe0 ? 2 : 1;
@@ -310,34 +314,40 @@ static size_t text_char(const uint8_t *p, size_t len)
         if ((p[i] & 0xc0) != 0x80)
             return 0;
     }
-    return DC_MIN(more + 1, len); /* the head may end within one */
+    return DC_MIN(more + 1, len); /* The buffer may end inside a character. */
 }
 
-/* Random bytes are no text for so long. */
+/*
+ * Minimum length for tolerating unrecognized characters. Shorter random data could pass as
+ * text.
+ */
 enum { LATIN_LEAST = 64 };
 
 /*
- * Text from end to end: an error message, a checksum file, a metalink. No disk begins with it: boot
- * sectors hold code, file systems and partition tables hold zeros.
+ * Returns true if the whole buffer is text, such as an error message, a checksum file or a
+ * metalink. No disk starts that way: boot sectors contain code, and file systems and partition
+ * tables contain zeros.
  */
 static bool is_text(const uint8_t *head, size_t len)
 {
     size_t at = 0, n = 1, others = 0;
 
     if (len >= 4 && (memcmp(head, "\xff\xfe", 2) == 0 || memcmp(head, "\xfe\xff", 2) == 0)) {
-        size_t low = head[0] == 0xff ? 0 : 1; /* UTF-16: of Latin letters, every second is 0 */
+        /* In UTF-16, the high byte of an ASCII character is 0. */
+        size_t low = head[0] == 0xff ? 0 : 1;
 
         for (at = 2; at + 1 < len && n > 0; at += 2) {
             if (head[at + 1 - low] == 0 && head[at + low] < 0x80)
                 n = text_char(head + at + low, 1);
             else
-                others++; /* a name or a comment in another script */
+                others++; /* Allow some non-ASCII characters, as in a name or comment. */
         }
         return n > 0 && (others == 0 || (len >= LATIN_LEAST && others <= len / 4));
     }
     for (; at < len && n > 0; at += n) {
         n = text_char(head + at, len - at);
-        if (n == 0 && head[at] >= 0x80) { /* an accent, as Windows and older servers write it */
+        /* Allow some accented letters in a legacy encoding such as Latin-1. */
+        if (n == 0 && head[at] >= 0x80) {
             n = 1;
             others++;
         }
@@ -361,7 +371,7 @@ void dc_format_recognise(const void *head, size_t len, struct dc_source_info *re
         ret->virtual_bytes = dc_be64((const uint8_t *)head + 24);
 }
 
-/* What the text begins with often says what went wrong. */
+/* Rejects a text file and quotes its beginning, which often explains what went wrong. */
 static int text_refuse(const char *head, size_t len, struct dc_err *err)
 {
     char line[80];
@@ -380,7 +390,10 @@ static int text_refuse(const char *head, size_t len, struct dc_err *err)
                                    line));
 }
 
-/* Files that come with a disk, by what stands near their start. NULL: it is none of them. */
+/*
+ * Recognizes VM configuration files that accompany a disk. Returns a description with advice,
+ * or NULL.
+ */
 static const char *name_companion(const void *head, size_t len)
 {
     static const char *const companions[][2] = {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/qcow2.c - QEMU's qcow2 images: the two tables, and the format as all others are described. */
+/* format/qcow2.c - walks the L1 and L2 tables, and implements `dc_image_format` for qcow2. */
 #include "format/qcow2.h"
 
 #include <inttypes.h>
@@ -14,22 +14,22 @@
 #include "format/qcow2_stream.h"
 
 /*
- * The two tables, piece by piece, in the order of the guest.
- *
- * What bounds the work is the size of the volume, which the sink has accepted.
+ * The tables are walked in disk order. The work is bounded by the disk size, which has been
+ * checked against the target.
  */
 
-/* Bytes between two of them that are read through, whatever a seek costs. */
+/* Bounds on the gap between two L2 tables that is read through instead of seeking. */
 enum { GAP_LEAST = 4096, GAP_MOST = 64 * 1024 };
-enum { AHEAD = IMAGE_INNER_ROOM }; /* with tables that are near each other in the file   */
-enum { SMALL_CLUSTER = 4096 };     /* below: many tables, with few bytes between them     */
+enum { AHEAD = IMAGE_INNER_ROOM }; /* Read-ahead limit for L2 tables that lie close together. */
+/* Smaller clusters mean many L2 tables with little data between them. */
+enum { SMALL_CLUSTER = 4096 };
 
 static const struct dc_qcow2_header *header_of(const struct dc_image_load *load)
 {
     return qcow2_header(&load->build.map->head);
 }
 
-/* Entry i of the L1 table, of those that are at hand. */
+/* Returns the L2 table offset in entry `i` of the buffered part of the L1 table. */
 static uint64_t l2_offset(const struct image_table *l1, uint64_t i)
 {
     return dc_be64(l1->buf + 8 * i) & QCOW2_OFFSET_BITS;
@@ -40,7 +40,10 @@ static int off_compare(const void *a, const void *b)
     return memcmp(a, b, sizeof(uint64_t));
 }
 
-/* Offsets are multiples of the cluster: tables that overlap are the same one, which is noted. */
+/*
+ * Sets `l1->note` if two buffered entries point to the same L2 table. Tables are
+ * cluster-aligned, so they cannot overlap in any other way.
+ */
 static int l1_check(struct image_table *l1, struct dc_err *err)
 {
     size_t n = l1->len / 8;
@@ -58,7 +61,7 @@ static int l1_check(struct image_table *l1, struct dc_err *err)
     return 0;
 }
 
-/* No table twice, and none inside another; looked for among those that are at hand. */
+/* Fails if an earlier buffered L1 entry points to the same L2 table. */
 static int l2_overlaps(const struct dc_image_load *load, uint64_t index, uint64_t off,
                        struct dc_err *err)
 {
@@ -75,8 +78,8 @@ static int l2_overlaps(const struct dc_image_load *load, uint64_t index, uint64_
 }
 
 /*
- * Where the last of the tables behind index ends that each begin at most gap bytes behind the one
- * before, and none of them ends behind `most`.
+ * Extends `end` over the L2 tables after `index`, as long as each starts within `gap` bytes of
+ * the previous one and ends by offset `most`. Returns the new end.
  */
 static uint64_t l2_near_end(const struct dc_image_load *load, uint64_t index, uint64_t end,
                             uint64_t gap, uint64_t most)
@@ -102,8 +105,8 @@ static uint64_t l2_near_end(const struct dc_image_load *load, uint64_t index, ui
 }
 
 /*
- * Fetch len bytes of an L2 table, and tables that are near it. The range that is asked for goes on
- * over all that follow each other: where a request takes as long as many bytes, one does for all.
+ * Requests `len` bytes of an L2 table, plus nearby tables. The upstream range covers all
+ * closely spaced tables, so that one expensive request serves them all.
  */
 static void l2_want(struct dc_image_load *load, uint64_t index, uint64_t off, uint64_t len)
 {
@@ -133,7 +136,7 @@ static int add_extent(struct dc_image_load *load, const struct qcow2_cluster *c,
     return map_builder_add(&load->build, &e, err);
 }
 
-/* A cluster of data: its subclusters, those alike together. */
+/* Adds an uncompressed cluster to the map, by subcluster if it is only partly allocated. */
 static int data_add(struct dc_image_load *load, const struct qcow2_cluster *c, uint64_t guest,
                     struct dc_err *err)
 {
@@ -174,7 +177,7 @@ static int cluster_add(struct dc_image_load *load, const uint8_t *entry, struct 
     return map_builder_add(&load->build, &e, err);
 }
 
-/* All entries of the L2 table at off that are at hand. */
+/* Adds the buffered entries of the L2 table at file offset `off`. */
 static int l2_walk(struct dc_image_load *load, uint64_t off, struct dc_err *err)
 {
     const struct dc_qcow2_header *h = header_of(load);
@@ -195,7 +198,7 @@ static int l2_walk(struct dc_image_load *load, uint64_t off, struct dc_err *err)
     return 0;
 }
 
-/* What guest is in: a table, which is looked at or asked for. */
+/* Walks the L2 table for `load->guest`, or requests it if it is not buffered. */
 static int l2_step(struct dc_image_load *load, uint64_t index, uint64_t off, struct dc_err *err)
 {
     const struct dc_qcow2_header *h = header_of(load);
@@ -215,7 +218,7 @@ static int l2_step(struct dc_image_load *load, uint64_t index, uint64_t off, str
     return 0;
 }
 
-/* As much of the L1 table as there is room for. */
+/* Requests as much of the L1 table as fits in the buffer. */
 static int l1_want(struct dc_image_load *load, uint64_t index, uint64_t off, struct dc_err *err)
 {
     const struct dc_qcow2_header *h = header_of(load);

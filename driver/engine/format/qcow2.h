@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/qcow2.h - QEMU's qcow2 images, read only: what the head says.
+ * format/qcow2.h - reads QEMU's qcow2 images.
  *
- *     dc_qcow2_parse()           fields of the first bytes, however odd
- *     dc_qcow2_check()           may it be read?
- *     qcow2_walk()               the tables (format/qcow2.c)
- *     qcow2_stream_open()        an image that comes once (format/qcow2_stream.c)
+ *   dc_qcow2_parse()      extracts the header fields without validating them
+ *   dc_qcow2_check()      checks that the image is valid and supported
+ *   qcow2_walk()          reads the tables (format/qcow2.c)
+ *   qcow2_stream_open()   reads an unseekable image (format/qcow2_stream.c)
  *
- * The format is that of QEMU's "docs/interop/qcow2.rst", cited as "qcow2, <section>". Failures are
- * DC_CORRUPT for what contradicts it, DC_UNSUPPORTED for what others read; they say what to do.
+ * "The qcow2 spec" is QEMU's docs/interop/qcow2.rst. Invalid images give DC_CORRUPT, and valid
+ * but unsupported ones give DC_UNSUPPORTED with advice.
  */
 #pragma once
 #include "base/num.h"
@@ -16,62 +16,71 @@
 
 extern const struct dc_image_format dc_image_qcow2;
 
-#define DC_QCOW2_NAME 128 /* bytes of a text quoted from the file, printable, with NUL */
+/* Buffer size for a sanitized string from the file, including the NUL. */
+#define DC_QCOW2_NAME 128
 
 enum dc_qcow2_compression { DC_QCOW2_ZLIB, DC_QCOW2_ZSTD };
 
-/* The header's fields as they stand in the file, in its order. */
+/* The unvalidated header fields, in file order. */
 struct dc_qcow2_header {
     uint32_t version;
     uint64_t backing_off;
     uint32_t backing_bytes;
     uint32_t cluster_bits;
-    uint64_t virtual_bytes; /* of the volume */
+    uint64_t virtual_bytes; /* Size of the disk. */
     uint32_t crypt_method;
     uint32_t l1_entries;
     uint64_t l1_off;
     uint32_t snapshots;
     uint64_t incompatible, autoclear;
     uint32_t header_bytes;
-    uint8_t compression;         /* enum dc_qcow2_compression, or one that is not known   */
-    char backing[DC_QCOW2_NAME]; /* names from the file; "": none, or behind the bytes    */
-    char feature[DC_QCOW2_NAME]; /* of the lowest unknown incompatible bit                */
+    uint8_t compression; /* An `enum dc_qcow2_compression`, or an unknown value. */
+    /*
+     * Name of the backing file. Like the names below, "" if absent or beyond the parsed bytes.
+     */
+    char backing[DC_QCOW2_NAME];
+    char feature[DC_QCOW2_NAME]; /* Name of the lowest unknown incompatible feature bit. */
     char data_file[DC_QCOW2_NAME];
 };
 
-/* DC_CORRUPT when it is no qcow2 header, or ends within it. */
+/* Parses the header. Fails with DC_CORRUPT if it is truncated or not qcow2. */
 int dc_qcow2_parse(const void *head, size_t len, struct dc_qcow2_header *ret,
                    struct dc_err *err);
-/* file_bytes: of the whole image file; UINT64_MAX: not known. */
+/*
+ * Checks that the image is valid and supported. `file_bytes` is the file size, or UINT64_MAX if
+ * unknown.
+ */
 int dc_qcow2_check(const struct dc_qcow2_header *h, uint64_t file_bytes, struct dc_err *err);
 
-/* As it stands in the head of a qcow2 image. */
+/* Returns the qcow2 header stored in a generic image header. */
 static inline const struct dc_qcow2_header *qcow2_header(const struct dc_image_head *h)
 {
     return (const void *)h->own;
 }
 
-/* As a format's `walk`. */
+/* Implements `dc_image_format.walk`. */
 int qcow2_walk(struct dc_image_load *load, struct dc_err *err);
 
 /*
- * Entries of the L1 and L2 tables: pure functions of a few bytes.
- *
- * qcow2, "Cluster mapping" and "Extended L2 Entries".
+ * Decoding of L1 and L2 table entries. See "Cluster mapping" and "Extended L2 Entries" in the
+ * qcow2 spec.
  */
 
 enum {
     QCOW2_CLUSTER_BITS_MIN = 9,
-    QCOW2_CLUSTER_BITS_MAX = 21, /* QEMU's limit; larger clusters exist nowhere */
+    QCOW2_CLUSTER_BITS_MAX = 21, /* QEMU's limit. Larger clusters do not occur in practice. */
     QCOW2_EXTENDED_BITS_MIN = 14,
     QCOW2_SUBCLUSTERS = 32,
 };
 
 #define QCOW2_COMPRESSION_TYPE (1ull << 3)
 #define QCOW2_EXTENDED_L2      (1ull << 4)
-/* Of an entry of either table; "L1 table entry", "Standard Cluster Descriptor". */
+/*
+ * The offset field of L1 and L2 entries (qcow2 spec, "L1 table entry" and "Standard Cluster
+ * Descriptor").
+ */
 #define QCOW2_OFFSET_BITS  0x00fffffffffffe00ull
-#define QCOW2_L1_BYTES_MAX (32 * DC_MIB) /* QEMU's limit */
+#define QCOW2_L1_BYTES_MAX (32 * DC_MIB) /* QEMU's limit. */
 
 static inline uint32_t qcow2_cluster(const struct dc_qcow2_header *h)
 {
@@ -83,13 +92,13 @@ static inline uint32_t qcow2_entry_bytes(const struct dc_qcow2_header *h)
     return h->incompatible & QCOW2_EXTENDED_L2 ? 16 : 8;
 }
 
-/* Bytes of the guest in one L1 entry. */
+/* Returns the disk bytes covered by one L1 entry. */
 static inline uint64_t qcow2_l1_covers(const struct dc_qcow2_header *h)
 {
     return (uint64_t)(qcow2_cluster(h) / qcow2_entry_bytes(h)) << h->cluster_bits;
 }
 
-/* Bytes of the guest in the cluster at guest: fewer at the image's end. */
+/* Returns the size of the cluster at disk offset `guest`. The last cluster may be short. */
 static inline uint32_t qcow2_guest_bytes(const struct dc_qcow2_header *h, uint64_t guest)
 {
     uint64_t left = h->virtual_bytes - guest, cluster = qcow2_cluster(h);
@@ -97,19 +106,25 @@ static inline uint32_t qcow2_guest_bytes(const struct dc_qcow2_header *h, uint64
     return (uint32_t)DC_MIN(left, cluster);
 }
 
-/* Where the L2 table begins; 0: there is none, all reads as zeros. index: for texts. */
+/*
+ * Decodes an L1 entry into the L2 table's file offset, or 0 if its range is all zeros. `index`
+ * is for error messages.
+ */
 int qcow2_l1_entry(const struct dc_qcow2_header *h, uint64_t file_bytes, const uint8_t *entry,
                    uint64_t index, uint64_t *ret_off, struct dc_err *err);
 
-/* What a cluster is made of. */
+/* A decoded L2 entry. */
 struct qcow2_cluster {
-    enum dc_image_kind kind; /* ZEROS, DATA or PACKED                                       */
-    uint64_t host;           /* DATA, PACKED                                                */
-    uint32_t bytes;          /* PACKED: of the file                                         */
-    uint32_t allocated;      /* DATA: a bit for each subcluster, the lowest is the first; the
-                                others are zeros                                            */
+    enum dc_image_kind kind; /* DC_IMAGE_ZEROS, DC_IMAGE_DATA or DC_IMAGE_PACKED. */
+    uint64_t host;           /* File offset. Unused for zeros. */
+    uint32_t bytes;          /* Compressed size, for DC_IMAGE_PACKED. */
+    /*
+     * For DC_IMAGE_DATA: bitmap of allocated subclusters, lowest bit first. The others read as
+     * zeros.
+     */
+    uint32_t allocated;
 };
 
-/* The cluster whose guest bytes begin at guest, < virtual_bytes. */
+/* Decodes the L2 entry for disk offset `guest`, which must be within the disk. */
 int qcow2_l2_entry(const struct dc_qcow2_header *h, uint64_t file_bytes, const uint8_t *entry,
                    uint64_t guest, struct qcow2_cluster *ret, struct dc_err *err);

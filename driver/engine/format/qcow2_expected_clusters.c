@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/qcow2_expected_clusters.c - what tables that have passed tell about bytes of the file still to come.
- * A heap by the place in the file.
+ * format/qcow2_expected_clusters.c - predicts the upcoming clusters of a streamed qcow2 image
+ * from the tables seen so far, in a min-heap ordered by file offset.
  */
 #include "format/qcow2_stream.h"
 
@@ -15,11 +15,14 @@ enum { L1_PIECE = 64 * 1024, ITEMS_LEAST = 16 };
 struct qcow2_expect {
     struct dc_qcow2_header h;
     uint32_t block;
-    uint64_t from;   /* what is before it in the file has come            */
-    uint64_t forgot; /* nothing is remembered from there on; UINT64_MAX: all is */
+    uint64_t from; /* Ignore items before this file offset, which has already been read. */
+    /*
+     * Items from this file offset on were dropped for lack of memory. UINT64_MAX if none were.
+     */
+    uint64_t forgot;
     size_t n, max;
-    struct qcow2_expected *heap; /* the least host at its top */
-    struct qcow2_expected run;   /* of neighbours in a table; len 0: none */
+    struct qcow2_expected *heap; /* Min-heap ordered by `host`. */
+    struct qcow2_expected run;   /* Pending run of adjacent clusters. Empty if `len` is 0. */
 };
 
 static void swap_items(struct qcow2_expect *e, size_t a, size_t b)
@@ -37,7 +40,10 @@ static int host_compare(const void *a_at, const void *b_at)
     return a->host < b->host ? -1 : a->host > b->host;
 }
 
-/* The half that comes last is looked up again when it is due. What is sorted is a heap. */
+/*
+ * Drops the later half of the items, to be reloaded when needed. A sorted array is still a
+ * valid heap.
+ */
 static void second_half_forget(struct qcow2_expect *e)
 {
     qsort(e->heap, e->n, sizeof *e->heap, host_compare);
@@ -141,7 +147,9 @@ bool qcow2_expect_at(struct qcow2_expect *e, uint64_t pos, struct qcow2_expected
     return true;
 }
 
-/* Only whole blocks of the sink come early. */
+/*
+ * Adds the pending run, trimmed to whole sink blocks. Partial blocks go through the spill file.
+ */
 static void run_push(struct qcow2_expect *e)
 {
     struct qcow2_expected run = e->run;
@@ -171,7 +179,10 @@ static void run_add(struct qcow2_expect *e, uint64_t guest, uint64_t host)
     e->run.len += len;
 }
 
-/* A cluster is whole blocks of the sink, or it waits. */
+/*
+ * Adds a compressed cluster, unless it is smaller than a sink block and must go through the
+ * spill file.
+ */
 static void packed_push(struct qcow2_expect *e, uint64_t guest, const struct qcow2_cluster *c)
 {
     const struct qcow2_expected item = {
@@ -189,7 +200,8 @@ static void l2_learn(struct qcow2_expect *e, const struct qcow2_expected *piece,
 
     for (uint64_t at = 0; at < piece->len && guest < e->h.virtual_bytes; at += entry) {
         struct qcow2_cluster c = {0};
-        struct dc_err err = {0}; /* whoever reads the table again tells of it */
+        /* Errors are reported when the tables are validated at the end. */
+        struct dc_err err = {0};
 
         if (qcow2_l2_entry(&e->h, UINT64_MAX, bytes + at, guest, &c, &err) != 0)
             break;
@@ -202,7 +214,7 @@ static void l2_learn(struct qcow2_expect *e, const struct qcow2_expected *piece,
     run_push(e);
 }
 
-/* An entry of the L1 table; false: there is nothing more to learn from it. */
+/* Decodes an L1 entry into the expected L2 table. Returns false if the entry is invalid. */
 static bool l1_entry_learn(struct qcow2_expect *e, uint64_t index, const uint8_t *bytes,
                            struct qcow2_expected *ret)
 {
@@ -236,14 +248,17 @@ void qcow2_expect_learn(struct qcow2_expect *e, const struct qcow2_expected *pie
     l1_push(e, piece->guest + piece->len / 8);
 }
 
-/* --- Again --- */
+/* --- Reloading dropped items --- */
 
 bool qcow2_expect_lacks(const struct qcow2_expect *e, uint64_t pos)
 {
     return pos >= e->forgot;
 }
 
-/* All tables that a piece of the L1 table names. False: there is nothing more to learn. */
+/*
+ * Reloads `n` L1 entries and those of their L2 tables that have arrived. Returns false on an
+ * invalid entry or if out of memory.
+ */
 static bool l1_piece_again(struct qcow2_expect *e, uint64_t index, uint64_t n,
                            qcow2_expect_read *read, void *arg)
 {
@@ -280,12 +295,14 @@ void qcow2_expect_again(struct qcow2_expect *e, uint64_t pos, qcow2_expect_read 
     for (uint64_t index = 0; index < entries; index += L1_PIECE / 8) {
         uint64_t n = DC_MIN(entries - index, (uint64_t)L1_PIECE / 8);
 
-        if (e->h.l1_off + 8 * (index + n) > pos) { /* it is still to come */
+        /* This part of the L1 table has not arrived yet. */
+        if (e->h.l1_off + 8 * (index + n) > pos) {
             l1_push(e, index);
             break;
         }
         if (!l1_piece_again(e, index, n, read, arg))
             break;
     }
-    e->forgot = DC_MAX(e->forgot, pos + 1); /* many may say that they are here: one is */
+    /* Ensure progress even if more entries point to `pos` than the heap can hold. */
+    e->forgot = DC_MAX(e->forgot, pos + 1);
 }

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * format/qcow2_header.c - the header of a qcow2 image and the entries of its tables: what they say, and what is refused. Pure.
- */
+/* format/qcow2_header.c - parses and validates the qcow2 header and table entries. No I/O. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,10 +7,13 @@
 #include "base/num.h"
 #include "format/qcow2.h"
 
-/* --- What the entries of the two tables say, and whether they may --- */
+/* --- Table entries --- */
 
-/* Bits of an entry; qcow2, "L1 table entry", "L2 table entry", "Standard Cluster Descriptor". */
-#define COPIED       (1ull << 63) /* about refcounts: says nothing to a reader */
+/*
+ * Entry bits (qcow2 spec, "L1 table entry", "L2 table entry" and "Standard Cluster
+ * Descriptor").
+ */
+#define COPIED       (1ull << 63) /* Concerns refcounts, so readers ignore it. */
 #define PACKED       (1ull << 62)
 #define L1_RESERVED  0x7f000000000001ffull
 #define STD_RESERVED 0x3f000000000001feull
@@ -38,7 +39,7 @@ int qcow2_l1_entry(const struct dc_qcow2_header *h, uint64_t file_bytes, const u
                        "; fetch the image again",
                        index, off, file_bytes);
 
-    uint64_t l1_end = h->l1_off + 8ull * h->l1_entries; /* the header is at 0: no table */
+    uint64_t l1_end = h->l1_off + 8ull * h->l1_entries;
     if (off != 0 && off < l1_end && off + cluster > h->l1_off)
         return dc_fail(err, DC_CORRUPT, 0,
                        "L2 table %" PRIu64 " at %" PRIu64 " overlaps the L1 table", index, off);
@@ -64,8 +65,8 @@ static int fail_reserved_bits(uint64_t guest, uint64_t raw, struct dc_err *err)
 }
 
 /*
- * "Compressed Clusters Descriptor". It counts sectors, so that it may reach beyond the end of a
- * file that ends with the data.
+ * Decodes a "Compressed Clusters Descriptor" (qcow2 spec). Its size is in whole sectors, so it
+ * may extend past the end of the file.
  */
 static int packed_entry(const struct dc_qcow2_header *h, uint64_t file_bytes, uint64_t raw,
                         uint64_t guest, struct qcow2_cluster *ret, struct dc_err *err)
@@ -83,7 +84,7 @@ static int packed_entry(const struct dc_qcow2_header *h, uint64_t file_bytes, ui
     return 0;
 }
 
-/* "Extended L2 Entries": which subclusters are there. */
+/* Extracts the bitmap of allocated subclusters (qcow2 spec, "Extended L2 Entries"). */
 static int read_subclusters(uint64_t bitmap, uint64_t guest, uint32_t *ret, struct dc_err *err)
 {
     uint32_t allocated = (uint32_t)bitmap, zeros = (uint32_t)(bitmap >> 32);
@@ -97,7 +98,10 @@ static int read_subclusters(uint64_t bitmap, uint64_t guest, uint32_t *ret, stru
     return 0;
 }
 
-/* All that is read of the cluster must be in the file; a writer need not have padded it. */
+/*
+ * Checks that the used part of a cluster lies within the file. Writers need not pad the last
+ * cluster.
+ */
 static int data_check(const struct dc_qcow2_header *h, uint64_t file_bytes, uint64_t raw,
                       uint64_t guest, const struct qcow2_cluster *c, struct dc_err *err)
 {
@@ -141,7 +145,8 @@ int qcow2_l2_entry(const struct dc_qcow2_header *h, uint64_t file_bytes, const u
     } else if (!(raw & ZERO) && raw != 0) {
         c.allocated = UINT32_MAX;
     }
-    if (c.allocated == 0) { /* a place kept for data that is not there is not looked at */
+    /* Ignore the offset of a cluster that is preallocated but has no data. */
+    if (c.allocated == 0) {
         *ret = (struct qcow2_cluster){.kind = DC_IMAGE_ZEROS};
         return 0;
     }
@@ -151,22 +156,23 @@ int qcow2_l2_entry(const struct dc_qcow2_header *h, uint64_t file_bytes, const u
     return 0;
 }
 
-/* --- The first bytes of a qcow2 image, and what of it is refused --- */
+/* --- The header --- */
 
-/* qcow2, "Header" and "Additional fields". */
+/* See "Header" and "Additional fields" in the qcow2 spec. */
 enum {
     HEADER_V2 = 72,
     HEADER_V3 = 104,
     COMPRESSION_TYPE_AT = 104,
 };
 
-/* qcow2, "Header extensions". */
+/* See "Header extensions" in the qcow2 spec. */
 enum {
     EXT_END = 0,
     EXT_FEATURES = 0x6803f857,
     EXT_DATA_FILE = 0x44415441,
     FEATURE_ENTRY = 48,
-    EXT_MAX = 64, /* extensions looked at: there are six kinds, each at most once */
+    /* Limit on extensions examined. There are only six kinds, each used at most once. */
+    EXT_MAX = 64,
 };
 
 static const struct {
@@ -182,7 +188,7 @@ static const struct {
 #define KNOWN_INCOMPATIBLE 0x1full
 #define AUTOCLEAR_RAW_DATA 2ull
 
-/* What strangers wrote goes into logs: printable ASCII alone. */
+/* Copies an untrusted string for logging, replacing anything but printable ASCII. */
 static void copy_printable(const uint8_t *from, size_t len, char ret[DC_QCOW2_NAME])
 {
     size_t n = DC_MIN(len, (size_t)DC_QCOW2_NAME - 1), i;
@@ -192,7 +198,7 @@ static void copy_printable(const uint8_t *from, size_t len, char ret[DC_QCOW2_NA
     ret[i] = 0;
 }
 
-/* The name of the lowest incompatible bit that is set and not known. */
+/* Looks up the name of the lowest unknown incompatible feature bit. */
 static void feature_name(const uint8_t *table, size_t len, struct dc_qcow2_header *h)
 {
     uint64_t unknown = h->incompatible & ~KNOWN_INCOMPATIBLE;
@@ -207,7 +213,10 @@ static void feature_name(const uint8_t *table, size_t len, struct dc_qcow2_heade
     }
 }
 
-/* Only names for texts are taken from here: what is cut or odd ends the search. */
+/*
+ * Extracts names for error messages from the header extensions. Stops silently at malformed
+ * data.
+ */
 static void extensions_parse(const uint8_t *head, size_t len, struct dc_qcow2_header *h)
 {
     size_t at = h->header_bytes;
@@ -231,7 +240,7 @@ static void v3_parse(const uint8_t *head, size_t len, struct dc_qcow2_header *h)
     h->incompatible = dc_be64(head + 72);
     h->autoclear = dc_be64(head + 88);
     h->header_bytes = dc_be32(head + 100);
-    /* A field behind the header's length is absent, which is 0: "Additional fields". */
+    /* A field beyond the header's length counts as 0 (qcow2 spec, "Additional fields"). */
     if (h->header_bytes > COMPRESSION_TYPE_AT && len > COMPRESSION_TYPE_AT)
         h->compression = head[COMPRESSION_TYPE_AT];
 }
@@ -266,7 +275,7 @@ int dc_qcow2_parse(const void *head_bytes, size_t len, struct dc_qcow2_header *r
     return 0;
 }
 
-/* What the format allows, but is not in this one file or not readable. */
+/* Rejects images that need other files or use unsupported features. */
 static int supported_check(const struct dc_qcow2_header *h, struct dc_err *err)
 {
     uint64_t unknown = h->incompatible & ~KNOWN_INCOMPATIBLE;
@@ -307,7 +316,7 @@ static int supported_check(const struct dc_qcow2_header *h, struct dc_err *err)
     return 0;
 }
 
-/* Fields of the header that contradict each other. */
+/* Rejects invalid or contradictory header fields. */
 static int fields_check(const struct dc_qcow2_header *h, struct dc_err *err)
 {
     bool extended = h->incompatible & QCOW2_EXTENDED_L2;
@@ -340,7 +349,7 @@ static int fields_check(const struct dc_qcow2_header *h, struct dc_err *err)
     return 0;
 }
 
-/* The L1 table against the size, the file and the header; qcow2, "Cluster mapping". */
+/* Checks the L1 table's size and position (qcow2 spec, "Cluster mapping"). */
 static int l1_check(const struct dc_qcow2_header *h, uint64_t file_bytes, struct dc_err *err)
 {
     uint64_t cluster = 1ull << h->cluster_bits, covers = qcow2_l1_covers(h);

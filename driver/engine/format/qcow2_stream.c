@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/qcow2_stream.c - PASS   the file goes by: clusters that are expected go to the sink, all else to the spill;
- *            compressed ones are unpacked on the way
- *     LOAD   the map, or a window of it, from the spill, without what has passed
- *     READ   the rest of it from the spill, as from any file that seeks
+ * format/qcow2_stream.c - reads a qcow2 image sequentially, in three phases:
  *
- * Nothing is believed of what PASS has learnt: LOAD reads and checks all tables again. What it
- * could not see any more (a table, or a second use of a cluster, in bytes that went to the sink)
- * is refused.
+ *   PASS   deliver (and decompress) predicted clusters, and spill everything else
+ *   LOAD   build the map, or its next window, from the spill file, minus delivered clusters
+ *   READ   deliver the remaining clusters from the spill file
+ *
+ * LOAD validates all tables and does not trust the predictions of PASS. An image is rejected if
+ * it needs delivered bytes again, as a table or as a second use of a cluster.
  */
 #include "format/qcow2_stream.h"
 
@@ -32,23 +32,24 @@
 #include "format/qcow2.h"
 
 /*
- * A compressed cluster of a streamed image.
+ * Buffers for the compressed clusters of a streamed image.
  *
- * A table tells in which sector the cluster ends, and there the next one may begin. So bytes are
- * gathered to the end of that sector, and those behind the cluster stay for what comes next.
+ * The table gives only the sector in which a cluster ends, and the next cluster may start
+ * there. Input is therefore read to the end of that sector, and the surplus is kept for the
+ * next item.
  */
 
 struct dc_block_decoder;
 
 struct qcow2_packed {
-    struct dc_block_decoder *decoder; /* NULL: there was no such cluster yet */
+    struct dc_block_decoder *decoder; /* NULL until the first compressed cluster. */
     uint8_t *in, *out;
-    size_t have;       /* bytes of the file at in                            */
-    uint64_t guest;    /* of the clusters at out, which are neighbours       */
-    size_t len, given; /* bytes there, and that have been handed out         */
+    size_t have;       /* Bytes buffered in `in`. */
+    uint64_t guest;    /* Disk offset of the consecutive clusters in `out`. */
+    size_t len, given; /* Bytes in `out`, and bytes delivered. */
 };
 
-enum { OUT_BYTES = 1024 * 1024 }; /* at least one cluster */
+enum { OUT_BYTES = 1024 * 1024 }; /* Increased to one cluster if necessary. */
 
 static size_t out_bytes(const struct dc_image_head *h)
 {
@@ -64,14 +65,18 @@ static void qcow2_packed_done(struct qcow2_packed *p)
 
 static int memory_get(struct qcow2_packed *p, const struct dc_image_head *h, struct dc_err *err)
 {
-    p->in = malloc(2 * (size_t)h->cluster_bytes); /* an entry can tell no more */
+    /* The largest size that an L2 entry can express. */
+    p->in = malloc(2 * (size_t)h->cluster_bytes);
     p->out = malloc(out_bytes(h));
     if (!p->in || !p->out)
         return dc_fail(err, DC_NO_MEMORY, 0, "compressed clusters of a streamed qcow2 image");
     return image_decoder_new(h, &p->decoder, err);
 }
 
-/* Whether the cluster at guest can go behind those at out: a sink likes large pieces. */
+/*
+ * Returns true if the cluster at `guest` can be appended to the output, which makes for larger
+ * writes.
+ */
 static bool qcow2_packed_joins(const struct qcow2_packed *p, const struct dc_image_head *h,
                                uint64_t guest)
 {
@@ -79,7 +84,7 @@ static bool qcow2_packed_joins(const struct qcow2_packed *p, const struct dc_ima
                            p->len + h->cluster_bytes <= out_bytes(h));
 }
 
-/* The next bytes of the file, until so many are there. END: the file ends before. */
+/* Reads until `len` input bytes are buffered. Returns DC_PULL_END if the file ends first. */
 static enum dc_pull qcow2_packed_gather(struct qcow2_packed *p, const struct dc_image_head *h,
                                         struct dc_stage *up, size_t len, struct dc_err *err)
 {
@@ -91,7 +96,7 @@ static enum dc_pull qcow2_packed_gather(struct qcow2_packed *p, const struct dc_
 
         if (got != DC_PULL_SPAN)
             return got;
-        assert(span.len <= span.cap); /* sources tell of holes in pieces of the buffer */
+        assert(span.len <= span.cap); /* Without `whole_holes`, a hole fits the buffer. */
         if (span.kind == DC_SPAN_ZERO)
             memset(span.buf, 0, (size_t)span.len);
         p->have += (size_t)span.len;
@@ -99,11 +104,15 @@ static enum dc_pull qcow2_packed_gather(struct qcow2_packed *p, const struct dc_
     return DC_PULL_SPAN;
 }
 
-/* The first bytes are the cluster of run, which joins those at out; false: they are not. */
+/*
+ * Decompresses the buffered cluster and appends it to the output. Returns false if the data is
+ * invalid.
+ */
 static bool qcow2_packed_unpack(struct qcow2_packed *p, const struct dc_image_head *h,
                                 const struct dc_image_run *run)
 {
-    struct dc_err ignored = {0}; /* whoever reads it from the spill tells of it */
+    /* The error is reported when the cluster is read from the spill file. */
+    struct dc_err ignored = {0};
 
     if (image_unpack(p->decoder, h, run, p->in, p->out + p->len, &ignored) != 0)
         return false;
@@ -113,14 +122,14 @@ static bool qcow2_packed_unpack(struct qcow2_packed *p, const struct dc_image_he
     return true;
 }
 
-/* The first n bytes are not needed any more. */
+/* Discards the first `n` input bytes. */
 static void qcow2_packed_drop(struct qcow2_packed *p, size_t n)
 {
     p->have -= n;
     memmove(p->in, p->in + n, p->have);
 }
 
-/* What was unpacked, in whole blocks. False: all has been handed out. */
+/* Delivers decompressed data in whole blocks. Returns false if none is left. */
 static bool qcow2_packed_give(struct qcow2_packed *p, uint32_t block, struct dc_span *span)
 {
     size_t left = p->len - p->given, room = (size_t)dc_align_down(span->cap, block);
@@ -138,9 +147,8 @@ static bool qcow2_packed_give(struct qcow2_packed *p, uint32_t block, struct dc_
 }
 
 /*
- * What of a streamed image cannot be placed yet: a file without a name.
- *
- * Bytes stand in it where they stand in the image, with holes for all others.
+ * An unnamed temporary file for image data that cannot be delivered yet. It is sparse, and uses
+ * the same offsets as the image file.
  */
 
 struct qcow2_spill;
@@ -149,9 +157,9 @@ struct qcow2_spill {
     struct dc_stage st;
     int fd;
     char *dir, *advice;
-    uint64_t max, used; /* bytes of data */
-    uint64_t bytes;     /* of the image  */
-    uint64_t pos, end;  /* of the stage  */
+    uint64_t max, used; /* Limit on the data stored, and its current size. */
+    uint64_t bytes;     /* Size of the image file. */
+    uint64_t pos, end;  /* Range left to read. */
 };
 
 static enum dc_pull spill_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
@@ -207,7 +215,10 @@ static const struct dc_stage_ops spill_ops = {
     .close = spill_close,
 };
 
-/* At most max bytes of data in a file in dir; advice: what to do about more. Both are copied. */
+/*
+ * Creates a spill file in `dir` for up to `max` bytes of data. `advice` is added to the error
+ * if that is exceeded. Both strings are copied.
+ */
 static int qcow2_spill_new(const char *dir, uint64_t max, const char *advice,
                            struct qcow2_spill **ret, struct dc_err *err)
 {
@@ -235,19 +246,18 @@ static int qcow2_spill_new(const char *dir, uint64_t max, const char *advice,
     return 0;
 }
 
-/* NULL is allowed */
 static void qcow2_spill_free(struct qcow2_spill *s)
 {
     if (s)
         spill_close(&s->st);
 }
 
-/* DC_EXHAUSTED when it becomes too large. */
+/* Stores data in the spill file. Fails with DC_EXHAUSTED above the size limit. */
 static int qcow2_spill_add(struct qcow2_spill *s, uint64_t off, const void *data, size_t len,
                            struct dc_err *err)
 {
     if (dc_all_zero(data, len))
-        return 0; /* as a hole reads */
+        return 0; /* Leave a hole. */
     if (len > s->max - s->used)
         return dc_fail(err, DC_EXHAUSTED, 0,
                        "the qcow2 image comes in an order for which more than %" PRIu64
@@ -264,7 +274,7 @@ static int qcow2_spill_add(struct qcow2_spill *s, uint64_t off, const void *data
     return dc_fail(err, dc_file_kind(errno), errno, "write the spill file in %s", s->dir);
 }
 
-/* What was added at off; zeros where nothing was, and where it cannot be read. */
+/* Reads from the spill file. Missing and unreadable ranges are returned as zeros. */
 static void qcow2_spill_peek(const struct qcow2_spill *s, uint64_t off, void *buf, size_t len)
 {
     size_t done = dc_file_read_at(s->fd, buf, len, off);
@@ -272,7 +282,9 @@ static void qcow2_spill_peek(const struct qcow2_spill *s, uint64_t off, void *bu
     memset((char *)buf + done, 0, len - done);
 }
 
-/* The image has so many bytes. Then: a stage that seeks in them, gone with the spill. */
+/*
+ * Extends the spill file to the image's size, after which it can be read as a seekable stage.
+ */
 static int qcow2_spill_end(struct qcow2_spill *s, uint64_t bytes, struct dc_err *err)
 {
     s->bytes = bytes;
@@ -288,35 +300,35 @@ static struct dc_stage *qcow2_spill_stage(struct qcow2_spill *s)
 
 /* --- The stream --- */
 
-enum { SECTOR = 512 }; /* in which a compressed cluster ends, and another one may begin */
+enum { SECTOR = 512 }; /* Two compressed clusters may share a sector. */
 
 struct qcow2_stream {
     struct dc_stage st;
     struct dc_image_head head;
-    struct dc_qcow2_header h; /* in it */
+    struct dc_qcow2_header h; /* Copy of the qcow2 header in `head`. */
     struct dc_image_stream_options options;
     char *dir, *advice;
     struct dc_loop *loop;
     struct dc_waker waker;
     enum { STREAM_PASS, STREAM_LOAD, STREAM_READ } phase;
-    uint64_t pos; /* bytes of the file that have come */
+    uint64_t pos; /* File bytes processed so far. */
     struct qcow2_spill *spill;
     struct qcow2_written passed;
 
     struct qcow2_expect *expect;
-    struct qcow2_expected piece; /* what stands at pos; len 0: nothing that is known */
-    uint64_t taken;              /* bytes of it                                      */
-    uint8_t *table;              /* a piece of a table: taken bytes                  */
-    uint8_t *carry;              /* a begun block: the puller's buffer was only borrowed */
+    struct qcow2_expected piece; /* The expected item at `pos`. `len` is 0 if there is none. */
+    uint64_t taken;              /* Bytes of `piece` read so far. */
+    uint8_t *table;              /* Buffer for the table being read. */
+    uint8_t *carry;              /* An incomplete block, saved between pulls. */
     size_t carried;
-    struct qcow2_packed packed; /* with bytes from pos on that have come already */
+    struct qcow2_packed packed; /* Its input buffer may already hold the bytes at `pos`. */
 
     struct dc_image_load *load;
     struct dc_image_map *map;
     struct dc_stage *reader;
 };
 
-/* --- PASS --- */
+/* --- The sequential pass --- */
 
 static int spill_add(struct qcow2_stream *s, uint64_t off, const void *data, size_t len,
                      struct dc_err *err)
@@ -327,7 +339,7 @@ static int spill_add(struct qcow2_stream *s, uint64_t off, const void *data, siz
     return qcow2_spill_add(s->spill, off, data, len, err);
 }
 
-/* The next bytes of the file, as DATA. */
+/* Reads the next bytes of the file, expanding holes into zeros. */
 static enum dc_pull pull_bytes(struct qcow2_stream *s, void *buf, uint64_t max, size_t *ret_len,
                                struct dc_err *err)
 {
@@ -343,7 +355,7 @@ static enum dc_pull pull_bytes(struct qcow2_stream *s, void *buf, uint64_t max, 
     enum dc_pull got = dc_stage_pull(s->st.up, &span, err);
     if (got != DC_PULL_SPAN)
         return got;
-    assert(span.len <= span.cap); /* sources tell of holes in pieces of the buffer */
+    assert(span.len <= span.cap); /* Without `whole_holes`, a hole fits the buffer. */
     if (span.kind == DC_SPAN_ZERO)
         memset(span.buf, 0, (size_t)span.len);
     *ret_len = (size_t)span.len;
@@ -351,7 +363,7 @@ static enum dc_pull pull_bytes(struct qcow2_stream *s, void *buf, uint64_t max, 
     return DC_PULL_SPAN;
 }
 
-/* What nobody has named yet, by way of the puller's buffer. */
+/* Spills data that no table has referenced yet, using the caller's buffer as scratch space. */
 static enum dc_pull pass_unknown(struct qcow2_stream *s, struct dc_span *span, uint64_t len,
                                  struct dc_err *err)
 {
@@ -383,7 +395,10 @@ static enum dc_pull pass_table(struct qcow2_stream *s, struct dc_err *err)
     return DC_PULL_SPAN;
 }
 
-/* Clusters that pass on, in whole blocks. SPAN with span->len 0: not one yet. */
+/*
+ * Delivers uncompressed clusters in whole blocks. A span of length 0 means that no block is
+ * complete yet.
+ */
 static enum dc_pull pass_data(struct qcow2_stream *s, struct dc_span *span, struct dc_err *err)
 {
     uint64_t left = s->piece.len - s->taken;
@@ -412,8 +427,8 @@ static enum dc_pull pass_data(struct qcow2_stream *s, struct dc_span *span, stru
 }
 
 /*
- * A compressed cluster, once all of it is there. Its last sector is put aside as well: clusters of
- * which no table has told yet may be in it, also before one that is known.
+ * Reads and decompresses one cluster. Its last sector is also spilled, because it may contain
+ * clusters whose table has not arrived yet, even ahead of a known cluster.
  */
 static enum dc_pull pass_packed(struct qcow2_stream *s, struct dc_err *err)
 {
@@ -446,10 +461,14 @@ static enum dc_pull pass_packed(struct qcow2_stream *s, struct dc_err *err)
     return DC_PULL_SPAN;
 }
 
-/* The file has ended: what was begun of a block is cut off, which the map will tell. */
+/*
+ * Finishes the sequential pass. An incomplete block is dropped, and loading the map then
+ * reports the truncation.
+ */
 static int pass_end(struct qcow2_stream *s, struct dc_err *err)
 {
-    size_t left = s->packed.have; /* of a cluster whose last sector the file does not fill */
+    /* The file may end inside the last sector of a compressed cluster. */
+    size_t left = s->packed.have;
 
     qcow2_expect_free(s->expect);
     s->expect = NULL;
@@ -471,7 +490,7 @@ static void table_read(void *arg, uint64_t off, void *buf, size_t len)
     qcow2_spill_peek(s->spill, off, buf, len);
 }
 
-/* What comes next in the file: a piece that is known, or *unknown bytes. */
+/* Sets `s->piece` to the next expected item, or `*unknown` to the number of bytes to spill. */
 static void piece_next(struct qcow2_stream *s, uint64_t *unknown)
 {
     s->taken = 0;
@@ -483,7 +502,7 @@ static void piece_next(struct qcow2_stream *s, uint64_t *unknown)
                !qcow2_written_room(&s->passed)) {
         uint64_t next = qcow2_expect_next(s->expect, s->pos) - s->pos;
 
-        /* It can wait: nothing is lost but spill. */
+        /* There is no room to record another delivered range, so spill the cluster instead. */
         *unknown = DC_MIN(s->piece.len, DC_MAX(next, 1u));
         s->piece.len = 0;
     }
@@ -520,7 +539,7 @@ static enum dc_pull pass_pieces(struct qcow2_stream *s, struct dc_span *span,
     }
 }
 
-/* --- LOAD and READ --- */
+/* --- Reading the rest from the spill file --- */
 
 static int used_twice(struct dc_err *err)
 {
@@ -541,7 +560,9 @@ static int map_check(struct qcow2_stream *s, struct dc_err *err)
     for (size_t i = s->map->zeros; i < s->map->zeros + s->map->data + s->map->mixed; i++) {
         const struct dc_image_run *r = &s->map->runs[i];
         bool packed = r->kind == DC_IMAGE_PACKED || r->kind == DC_IMAGE_MIXED_PACKED;
-        /* Of the last sector of a compressed cluster only the first byte is surely its own. */
+        /*
+         * Only the first byte of a compressed cluster's last sector is certain to belong to it.
+         */
         uint64_t len = packed && r->bytes >= SECTOR ? r->bytes - (SECTOR - 1) : r->bytes;
 
         if (check_not_passed(s, r->host, packed && r->bytes < SECTOR ? 1 : len, err) != 0)
@@ -571,7 +592,8 @@ static enum dc_pull window_load(struct qcow2_stream *s, struct dc_err *err)
                            &s->load, err) != 0)
         return DC_PULL_FAIL;
     image_load_set_guard(s->load, check_not_passed, s);
-    enum dc_pull got = dc_image_load_step(s->load, &s->map, err); /* a file never waits */
+    /* The spill file never returns DC_PULL_WAIT. */
+    enum dc_pull got = dc_image_load_step(s->load, &s->map, err);
     dc_image_load_close(dc_steal(s->load));
     if (got != DC_PULL_SPAN)
         return got;
@@ -615,7 +637,8 @@ static void span_copy(struct dc_span *to, const struct dc_span *from)
 static enum dc_pull stream_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
 {
     struct qcow2_stream *s = (struct qcow2_stream *)st;
-    struct dc_span borrowed = {.buf = span->buf, .cap = span->cap}; /* nothing is kept */
+    /* The inner reader must not keep the buffer. */
+    struct dc_span borrowed = {.buf = span->buf, .cap = span->cap};
 
     if (s->phase == STREAM_PASS) {
         enum dc_pull got = pass_pieces(s, &borrowed, err);
@@ -662,11 +685,11 @@ static int stream_alloc(struct qcow2_stream *s, const char *dir, struct dc_err *
 
     s->dir = strdup(dir);
     s->advice = strdup(s->options.advice);
-    s->table = malloc(table); /* as large as any piece of either table */
+    s->table = malloc(table); /* Holds an L2 table or one part of the L1 table. */
     s->carry = malloc(s->options.block);
     if (!s->dir || !s->advice || !s->table || !s->carry)
         return dc_fail(err, DC_NO_MEMORY, 0, "streamed qcow2 image");
-    /* A quarter each while the file passes; the maps have their half afterwards. */
+    /* These two get a quarter of the memory each. The other half is for the maps. */
     if (qcow2_written_init(&s->passed, &s->h, s->options.memory_bytes / 4, err) != 0)
         return -1;
     return qcow2_expect_new(&s->h, s->options.block, s->options.memory_bytes / 4, &s->expect,

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/qcow2_written_ranges.c - which bytes of a streamed image have gone to the sink already. */
+/*
+ * format/qcow2_written_ranges.c - tracks which clusters of a streamed image have been
+ * delivered.
+ */
 #include "format/qcow2_stream.h"
 
 #include <assert.h>
@@ -8,9 +11,9 @@
 #include "base/num.h"
 
 enum {
-    RANGE_TEXT = 20, /* bytes that two numbers take at most            */
-    MARK_EVERY = 64, /* ranges that are read to find one               */
-    LEAST = 2,       /* bytes of text for a range: so many marks there may be */
+    RANGE_TEXT = 20, /* Maximum encoded size of a range (two varints). */
+    MARK_EVERY = 64, /* Ranges per index entry. */
+    LEAST = 2,       /* Minimum encoded size of a range, which bounds the index. */
 };
 
 static bool list_init(struct qcow2_written_list *l, unsigned bits, size_t memory_bytes)
@@ -41,7 +44,7 @@ void qcow2_written_done(struct qcow2_written *p)
     free(p->packed.mark);
 }
 
-/* The one that grows, and one more. */
+/* Returns true if there is room for the pending range and one more. */
 static bool has_room(const struct qcow2_written_list *l)
 {
     return l->max - l->len >= 2 * (size_t)RANGE_TEXT;
@@ -52,7 +55,7 @@ bool qcow2_written_room(const struct qcow2_written *p)
     return has_room(&p->data) && has_room(&p->packed);
 }
 
-/* --- Numbers in as few bytes as they need, seven bits in each --- */
+/* --- Varints, with seven bits per byte --- */
 
 static void number_put(struct qcow2_written_list *p, uint64_t n)
 {
@@ -73,9 +76,12 @@ static uint64_t number_get(const struct qcow2_written_list *p, size_t *at)
     return n | (uint64_t)p->text[(*at)++] << shift;
 }
 
-/* --- What passes --- */
+/* --- Recording delivered clusters --- */
 
-/* One place of one cluster: to be added up in any order. The finaliser of MurmurHash3. */
+/*
+ * Hashes a cluster's file and disk position for an order-independent sum. Uses the MurmurHash3
+ * finalizer.
+ */
 static uint64_t place_sum(uint64_t host, uint64_t guest)
 {
     uint64_t n = host * 0x9e3779b97f4a7c15ull + guest;
@@ -85,7 +91,7 @@ static uint64_t place_sum(uint64_t host, uint64_t guest)
     return n ^ n >> 33;
 }
 
-/* Of the clusters that begin in a piece. */
+/* Sums the position hashes of the clusters that start within a range. */
 static uint64_t piece_sum(const struct qcow2_written *p, uint64_t host, uint64_t guest,
                           uint64_t len)
 {
@@ -127,7 +133,7 @@ void qcow2_written_add(struct qcow2_written *p, uint64_t host, uint64_t guest, u
     range_add(&p->data, host, host + len);
 }
 
-/* Apart from the places of data. */
+/* Hashes a compressed cluster's position, distinctly from an uncompressed one's. */
 static uint64_t packed_sum(uint64_t host, uint64_t guest)
 {
     return place_sum(~host, guest);
@@ -137,7 +143,7 @@ void qcow2_written_add_packed(struct qcow2_written *p, uint64_t host, uint64_t e
                               uint64_t guest)
 {
     p->sum += packed_sum(host, guest);
-    if (end > host) /* else another cluster is at the same place */
+    if (end > host) /* The range is empty if another cluster has the same offset. */
         range_add(&p->packed, host, end);
 }
 
@@ -148,9 +154,9 @@ void qcow2_written_end(struct qcow2_written *p)
     p->data.from = p->data.to = p->packed.from = p->packed.to = 0;
 }
 
-/* --- What has passed --- */
+/* --- Looking up delivered clusters --- */
 
-/* The first range that ends behind a cluster; false: there is none. */
+/* Finds the first range that ends after `cluster`. Returns false if there is none. */
 static bool range_find(const struct qcow2_written_list *p, uint64_t cluster, uint64_t *ret_from,
                        uint64_t *ret_to)
 {
@@ -178,7 +184,7 @@ static bool range_find(const struct qcow2_written_list *p, uint64_t cluster, uin
     return false;
 }
 
-/* As dc_image_durable: how much of a run has passed. */
+/* A `dc_image_durable` callback that reports which parts of a run have been delivered. */
 static bool run_passed(void *arg, const struct dc_image_run *run, uint64_t at,
                        uint64_t *ret_len)
 {
@@ -186,7 +192,7 @@ static bool run_passed(void *arg, const struct dc_image_run *run, uint64_t at,
     uint64_t host = run->host + at, from = 0, to = 0;
     unsigned bits = p->data.bits;
 
-    if (run->kind == DC_IMAGE_PACKED) /* all of it, or nothing */
+    if (run->kind == DC_IMAGE_PACKED) /* Compressed clusters are delivered whole. */
         return range_find(&p->packed, run->host, &from, &to) && from <= run->host;
     if (run->kind != DC_IMAGE_DATA || !range_find(&p->data, host >> bits, &from, &to))
         return false;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/raw.c - a raw image: bytes in any pieces become whole blocks.
+ * format/raw.c - regroups the data of a raw image into whole blocks.
  *
- * Where the puller lets its buffers be kept and the stage above keeps some, that one fills them
- * and nothing is done here. The first block is gathered even then: a head that was looked at
- * before comes in a piece of its own.
+ * If the caller's buffers may be kept and the upstream stage can keep them, they are just
+ * passed through. The first block is assembled here even then, because the peeked header
+ * arrives as a separate short span.
  */
 #include <assert.h>
 #include <inttypes.h>
@@ -17,21 +17,22 @@
 #include "format/format.h"
 #include "format/image_format.h"
 
-enum { GRAIN = 4096 }; /* bytes: what ends in between would upset all blocks behind it */
+/* Spans must be multiples of this size, or all later blocks would be misaligned. */
+enum { GRAIN = 4096 };
 
 struct format_raw {
     struct dc_stage st;
-    uint64_t pos;   /* bytes handed out                                               */
-    char *carry;    /* a block begun in a pull that had to end with WAIT: the puller's */
-    size_t carried; /* buffer was only borrowed                                           */
-    size_t block, grain; /* bytes at carry; and of which what passes is a multiple    */
-    bool begun;          /* the first block is out: what comes now may be passed on     */
-    bool crooked;        /* what came last was no multiple: nothing may follow        */
+    uint64_t pos;        /* Next offset to deliver. */
+    char *carry;         /* An incomplete block, saved when a pull had to wait. */
+    size_t carried;      /* Bytes in `carry`. */
+    size_t block, grain; /* Capacity of `carry`, and required alignment of spans. */
+    bool begun;   /* The first block has been delivered, so buffers may be passed through. */
+    bool crooked; /* The last span was unaligned, so no more data may follow. */
 };
 
 /*
- * Pull into `to` until `want` bytes are there. SPAN: they are, or the source has ended, or *hole
- * is set and `to` is untouched.
+ * Pulls until `to` holds `want` bytes. Also returns DC_PULL_SPAN at the end of the source, or
+ * with `*hole` set and `to` untouched if an aligned hole comes first.
  */
 static enum dc_pull raw_gather(struct format_raw *f, char *to, size_t want, size_t *have,
                                uint64_t *hole, struct dc_err *err)
@@ -50,7 +51,7 @@ static enum dc_pull raw_gather(struct format_raw *f, char *to, size_t want, size
             break;
         }
         if (piece.kind == DC_SPAN_ZERO) {
-            assert(piece.len <= piece.cap); /* sources tell of holes in pieces of the buffer */
+            assert(piece.len <= piece.cap); /* Only aligned holes can exceed the buffer. */
             memset(piece.buf, 0, (size_t)piece.len);
         }
         *have += (size_t)piece.len;
@@ -58,11 +59,11 @@ static enum dc_pull raw_gather(struct format_raw *f, char *to, size_t want, size
     return DC_PULL_SPAN;
 }
 
-/* Go on with the block in carry, then hand it over: one copy, however many pulls it took. */
+/* Completes the block in `f->carry` and copies it out once, however many pulls that takes. */
 static enum dc_pull raw_from_carry(struct format_raw *f, char *to, size_t want, size_t *have,
                                    struct dc_err *err)
 {
-    uint64_t hole = 0; /* none: something has been gathered before */
+    uint64_t hole = 0; /* Stays 0, because the block already has data. */
     enum dc_pull got = raw_gather(f, f->carry, want, &f->carried, &hole, err);
 
     if (got != DC_PULL_SPAN)
@@ -73,14 +74,14 @@ static enum dc_pull raw_from_carry(struct format_raw *f, char *to, size_t want, 
     return DC_PULL_SPAN;
 }
 
-/* A whole block into the borrowed buffer, which is not kept. */
+/* Assembles one block in the caller's buffer, without keeping the buffer. */
 static enum dc_pull raw_block(struct format_raw *f, struct dc_span *span, struct dc_err *err)
 {
     size_t want = DC_MIN(span->cap, f->block), have = 0;
     uint64_t hole = 0;
     enum dc_pull got;
 
-    assert(f->carried <= want); /* a puller keeps to one size of buffer */
+    assert(f->carried <= want); /* The caller must always use the same buffer size. */
     if (f->carried > 0) {
         got = raw_from_carry(f, span->buf, want, &have, err);
     } else {
@@ -100,7 +101,7 @@ static enum dc_pull raw_block(struct format_raw *f, struct dc_span *span, struct
     return DC_PULL_SPAN;
 }
 
-/* What the stage above makes of the borrowed buffer, or of one that was borrowed before. */
+/* Passes the caller's buffer upstream, which may return an earlier one instead. */
 static enum dc_pull raw_pass_buffer(struct format_raw *f, struct dc_span *span,
                                     struct dc_err *err)
 {
@@ -141,7 +142,7 @@ static int raw_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_e
         return -1;
     f->pos = off;
     f->carried = 0;
-    f->begun = true; /* no head comes by itself any more */
+    f->begun = true; /* The peeked header is not replayed after a seek. */
     f->crooked = false;
     return 0;
 }
@@ -181,9 +182,10 @@ int dc_format_raw_open(struct dc_stage *up, size_t block_bytes, struct dc_stage 
 /* --- The end of a raw image --- */
 
 /*
- * If the size of the source is known, the last span is checked for a footer, otherwise every span. It counts as a footer
- * if the size in it matches the bytes before it. If more data follows, the removed bytes were part of a raw image and
- * cannot be restored, so the image is refused.
+ * If the size of the source is known, the last span is checked for a footer, otherwise every
+ * span. It counts as a footer if the size in it matches the bytes before it. If more data
+ * follows, the removed bytes were part of a raw image and cannot be restored, so the image is
+ * refused.
  */
 
 enum { FOOTER_BYTES = DC_IMAGE_TAIL_BYTES };
@@ -193,15 +195,18 @@ struct raw_end {
     uint64_t total;
     enum dc_raw_footer footer;
     bool found;
-    uint64_t padding;           /* before the footer that was found */
-    uint8_t tail[FOOTER_BYTES]; /* the last bytes that have passed */
-    uint64_t passed, end;       /* how many have since the last seek; up to where */
-    /* The buffer of a span that had only the footer, for the next pull, which ends the source. */
+    uint64_t padding;           /* Bytes between the disk's end and the footer. */
+    uint8_t tail[FOOTER_BYTES]; /* The last bytes seen. */
+    uint64_t passed, end;       /* Bytes seen since the last seek, and their end offset. */
+    /* A buffer that held only the footer. It is reused for the final pull. */
     void *idle;
     size_t idle_cap;
 };
 
-/* A footer that does not fit exactly counts only at the very end. Only the last span is not whole blocks. */
+/*
+ * Returns true if the span ends with a VHD footer. A footer after padding counts only at the
+ * end of the file, which is known from the size or from an unaligned span.
+ */
 static bool is_footer(struct raw_end *f, const struct dc_span *span)
 {
     uint64_t end = span->off + span->len;
@@ -233,7 +238,7 @@ static enum dc_pull pull_end(struct raw_end *f, struct dc_span *span, struct dc_
         return DC_PULL_FAIL;
     }
     if (got == DC_PULL_WAIT && f->idle)
-        f->idle = borrowed.buf; /* NULL: up keeps it */
+        f->idle = borrowed.buf; /* NULL if upstream kept the buffer. */
     else if (got == DC_PULL_WAIT)
         span->buf = borrowed.buf;
     return got;
@@ -252,7 +257,10 @@ static void keep_tail(struct raw_end *f, const struct dc_span *span)
     f->end = span->off + span->len;
 }
 
-/* Who knows the size does not pull again behind the last span. */
+/*
+ * Checks the file's last bytes. If the size is known, that happens with the last span, because
+ * the caller will not pull again.
+ */
 static int check_tail(struct raw_end *f, enum dc_pull got, const struct dc_span *span,
                       struct dc_err *err)
 {
@@ -273,7 +281,8 @@ static enum dc_pull footer_pull(struct dc_stage *st, struct dc_span *span, struc
     enum dc_pull got = dc_stage_pull(st->up, span, err);
     bool footer = got == DC_PULL_SPAN && is_footer(f, span);
     if (!footer && check_tail(f, got, span, err) != 0) {
-        *span = borrowed; /* nothing comes any more for the buffers that are kept */
+        /* Restore the caller's buffer. The kept ones will get no more data. */
+        *span = borrowed;
         return DC_PULL_FAIL;
     }
     if (got == DC_PULL_END && f->footer == DC_FOOTER_REQUIRED) {
@@ -289,8 +298,7 @@ static enum dc_pull footer_pull(struct dc_stage *st, struct dc_span *span, struc
         return got;
     if (span->buf == borrowed.buf)
         return pull_end(f, span, err);
-    f->idle =
-        span->buf; /* another buffer has come back, and the one that was borrowed is kept */
+    f->idle = span->buf; /* Upstream returned an older buffer and kept the caller's. */
     f->idle_cap = span->cap;
     got = pull_end(f, span, err);
     if (got == DC_PULL_WAIT)

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/trailer.c - files that begin as a raw image might, and whose last bytes tell that they are none.
+ * format/trailer.c - rejects files that look raw at the start, but whose last bytes reveal
+ * another format.
  *
- * Sources: zip APPNOTE 6.3, 4.3.16; the UDIF trailer as QEMU's block/dmg.c reads it; Macrium's
- * mrimgx_file_layout; "Virtual Hard Disk Image Format Specification", "Hard Disk Footer Format".
+ * Sources: zip APPNOTE 6.3, section 4.3.16; the UDIF trailer in QEMU's block/dmg.c; Macrium's
+ * mrimgx_file_layout; "Hard Disk Footer Format" in the Virtual Hard Disk Image Format
+ * Specification.
  */
 #include "format/image_format.h"
 
@@ -32,7 +34,8 @@ static int check_zip(const uint8_t *tail, uint64_t file_bytes, struct dc_err *er
                            "the source is the last of %u parts of a zip archive; join them "
                            "first with: zip -s 0 PARTS.zip --out WHOLE.zip",
                            part + 1);
-        if (file_bytes % 512 != 0) /* a disk may end with a zip that it holds */
+        /* A file of whole sectors may be a disk that happens to end with a zip. */
+        if (file_bytes % 512 != 0)
             return dc_fail(
                 err, DC_UNSUPPORTED, 0,
                 "the source ends like a zip archive, and does not begin like one: it is "
@@ -42,7 +45,10 @@ static int check_zip(const uint8_t *tail, uint64_t file_bytes, struct dc_err *er
     return 0;
 }
 
-/* before: bytes of the file in front of it. */
+/*
+ * Fails if `footer`, at file offset `before`, looks like a VHD footer. Usable footers never get
+ * here.
+ */
 static int check_vhd(const uint8_t *footer, uint64_t before, struct dc_err *err)
 {
     enum { VERSION_AT = 12, SIZE_AT = 48, TYPE_AT = 60, TYPE_FIXED = 2 };
@@ -79,14 +85,17 @@ int dc_trailer_check(const void *tail, uint64_t file_bytes, struct dc_err *err)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "the source is a backup of Macrium Reflect; restore it to a VHDX image "
                        "first" AS_RAW);
+    /* Before 2004, VHD footers had 511 bytes. */
     if (check_vhd(t, file_bytes - TAIL, err) != 0 ||
-        check_vhd(t + 1, file_bytes - TAIL + 1, err) !=
-            0) /* before 2004, footers had 511 bytes */
+        check_vhd(t + 1, file_bytes - TAIL + 1, err) != 0)
         return -1;
     return check_zip(t, file_bytes, err);
 }
 
-/* Disks have whole sectors, and these files rarely. Where asking costs a request, the end is checked when it comes. */
+/*
+ * Checks the end in advance only if that is free and the size is not whole sectors, as is
+ * typical of these formats. Otherwise the end is checked when the copy reaches it.
+ */
 static bool trailer_may_end(uint64_t file_bytes, bool sure)
 {
     return sure && file_bytes > TAIL && file_bytes % 512 != 0;

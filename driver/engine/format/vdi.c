@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/vdi.c - VirtualBox's VDI images, read only.
+ * format/vdi.c - reads VirtualBox's VDI images.
  *
- * Sources: VirtualBox's src/VBox/Storage/VDICore.h, cited as "VDI, <type>", and QEMU's block/vdi.c. A
- * header, a table with an entry a block, then the blocks in any order.
+ * A file has a header, a table with one entry per block, and then the blocks in any order.
+ * Sources: VirtualBox's src/VBox/Storage/VDICore.h and QEMU's block/vdi.c.
  */
 #include "format/image_format.h"
 
@@ -14,7 +14,7 @@
 #include "base/num.h"
 #include "format/image_load.h"
 
-/* VDI, VDIPREHEADER and VDIHEADER1: where the fields stand; all are little-endian. */
+/* Offsets of the little-endian fields of VDIPREHEADER and VDIHEADER1 (VDICore.h). */
 enum {
     MAGIC_AT = 64,
     VERSION_AT = 68,
@@ -25,7 +25,7 @@ enum {
     BLOCK_AT = 376,
     EXTRA_AT = 380,
     BLOCKS_AT = 384,
-    LINK_AT = 424, /* UUID of the image below, of which this is the difference */
+    LINK_AT = 424, /* UUID of the base image of a differencing image. */
     PARENT_AT = 440,
     HEADER_END = 456,
 };
@@ -34,22 +34,26 @@ enum { UUID_BYTES = 16 };
 #define MAGIC       0xbeda107fu
 #define VERSION_1_1 0x00010001u
 
-/* VDI, VDI_IMAGE_TYPE */
+/* Image types (VDI_IMAGE_TYPE in VDICore.h). */
 enum { TYPE_DYNAMIC = 1, TYPE_STATIC, TYPE_UNDO, TYPE_DIFFERENCE };
 
-/* VDI, VDI_IMAGE_BLOCK_FREE and _ZERO: entries of blocks that are not in the file. */
+/*
+ * This value and the next mark blocks without data (VDI_IMAGE_BLOCK_ZERO and
+ * VDI_IMAGE_BLOCK_FREE).
+ */
 #define ENTRY_ZERO 0xfffffffeu
 
-/* VirtualBox makes blocks of 1 MiB where nobody asks for others. */
+/* Accepted block sizes. VirtualBox's default is 1 MiB. */
 enum { BLOCK_LEAST = 4096, BLOCK_MOST = 1 << 30 };
-enum { TABLE_COVERS = 16384 }; /* blocks: 64 KiB of the table */
+enum { TABLE_COVERS = 16384 }; /* Blocks covered by 64 KiB of the table. */
 
 struct vdi {
     uint32_t type;
-    uint64_t table_off, data_off; /* in the file                                      */
+    uint64_t table_off, data_off; /* File offsets. */
     uint64_t virtual_bytes;
-    uint32_t block_bytes, extra_bytes; /* of a block; before each of them, of no meaning here */
-    uint32_t blocks;                   /* entries of the table                             */
+    /* Block size, and size of the ignored prefix before each block. */
+    uint32_t block_bytes, extra_bytes;
+    uint32_t blocks; /* Number of table entries. */
     bool linked;
 };
 
@@ -63,7 +67,7 @@ static void fields_read(const uint8_t *head, struct vdi *ret)
         .type = dc_le32(head + TYPE_AT),
         .table_off = dc_le32(head + TABLE_AT),
         .data_off = dc_le32(head + DATA_AT),
-        /* VBoxManage convertfromraw makes odd sizes, which QEMU rounds up as well. */
+        /* VBoxManage convertfromraw can create unaligned sizes. Round up, as QEMU does. */
         .virtual_bytes = dc_align_up(DC_MIN(dc_le64(head + SIZE_AT), (uint64_t)INT64_MAX), 512),
         .block_bytes = dc_le32(head + BLOCK_AT),
         .extra_bytes = dc_le32(head + EXTRA_AT),

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/vhd.c - Virtual PC's and Hyper-V's VHD images, read only.
+ * format/vhd.c - reads the VHD images of Virtual PC and Hyper-V.
  *
- * The format is that of Microsoft's "Virtual Hard Disk Image Format Specification", cited as "VHD,
- * <section>". A dynamic image begins with a copy of its footer; a fixed one is a raw image with a
- * footer behind it, and nothing at its begin tells that.
+ * "The VHD spec" is Microsoft's Virtual Hard Disk Image Format Specification. A dynamic image
+ * starts with a copy of its footer. A fixed image is raw data followed by a footer, so it
+ * cannot be recognized from its start.
  */
 #include "format/image_format.h"
 
@@ -17,9 +17,9 @@
 
 enum { SECTOR = 512, FOOTER_BYTES = 512, HEADER_BYTES = 1024 };
 
-/* VHD, "Hard Disk Footer Format": where the fields stand; all are big-endian. */
+/* Offsets of the big-endian footer fields (VHD spec, "Hard Disk Footer Format"). */
 enum {
-    HEADER_AT = 16, /* of a dynamic image: where its header is */
+    HEADER_AT = 16, /* File offset of a dynamic image's header. */
     CREATOR_AT = 28,
     SIZE_AT = 48,
     CYLINDERS_AT = 56,
@@ -30,30 +30,37 @@ enum {
 };
 enum { TYPE_FIXED = 2, TYPE_DYNAMIC, TYPE_DIFFERENCE };
 
-/* VHD, "Dynamic Disk Header Format" */
+/* Offsets of the header fields (VHD spec, "Dynamic Disk Header Format"). */
 enum { TABLE_AT = 16, ENTRIES_AT = 28, BLOCK_AT = 32, HEADER_SUM_AT = 36 };
 
-#define GEOMETRY_MOST (65535ull * 16 * 255) /* sectors: larger disks have this geometry */
-/* Between a fixed disk and its footer. With more, it is rather a raw disk that ends with a VHD file. */
+/* The largest CHS geometry in sectors, which all larger disks report too. */
+#define GEOMETRY_MOST (65535ull * 16 * 255)
+/*
+ * Maximum gap between a fixed disk and its footer. More suggests a raw disk that happens to end
+ * with a VHD file.
+ */
 #define PADDING_MOST (4 * DC_MIB)
 #define SIZE_MOST    (2040 * DC_GIB)
 
-enum { BLOCK_LEAST = 4096, BLOCK_MOST = 1 << 30 }; /* usual are 2 MiB */
-enum { TABLE_COVERS = 16384 };                     /* blocks: 64 KiB of the table */
-#define FIXED_COVERS (1ull << 41)                  /* all of it is one run      */
+enum { BLOCK_LEAST = 4096, BLOCK_MOST = 1 << 30 }; /* Blocks are usually 2 MiB. */
+enum { TABLE_COVERS = 16384 };                     /* Blocks covered by 64 KiB of the table. */
+#define FIXED_COVERS (1ull << 41) /* Large enough to make a fixed image a single extent. */
 #define ENTRY_NONE   UINT32_MAX
 
 struct vhd {
     uint32_t type;
     uint64_t virtual_bytes;
-    uint64_t header_off; /* dynamic; and all below */
+    uint64_t header_off; /* This field and those below apply to dynamic images. */
     uint64_t table_off, entries;
     uint32_t block_bytes, bitmap_bytes;
 };
 
 _Static_assert(sizeof(struct vhd) <= DC_IMAGE_OWN, "a head has room for it");
 
-/* VHD, "Hard Disk Footer Format", Checksum: of all bytes but its own. */
+/*
+ * Verifies a checksum that covers all bytes except its own field (VHD spec, "Hard Disk Footer
+ * Format").
+ */
 static bool has_right_sum(const uint8_t *bytes, size_t len, size_t sum_at)
 {
     uint32_t sum = 0;
@@ -64,8 +71,9 @@ static bool has_right_sum(const uint8_t *bytes, size_t len, size_t sum_at)
 }
 
 /*
- * The size of the disk. Virtual PC and QEMU round it to whole cylinders, but write the size that the user asked for into
- * the footer, so for their images it is computed from the geometry. QEMU, block/vpc.c, vpc_ignore_current_size().
+ * The size of the disk. Virtual PC and QEMU round it to whole cylinders, but write the size
+ * that the user asked for into the footer, so for their images it is computed from the
+ * geometry. QEMU, block/vpc.c, vpc_ignore_current_size().
  */
 static uint64_t volume_size(const uint8_t *footer)
 {
@@ -140,7 +148,10 @@ static int header_parse(const uint8_t *header, struct vhd *v, struct dc_err *err
                        " bytes; expected a power of two "
                        "from 4 KiB to 1 GiB",
                        v->block_bytes);
-    /* VHD, "Block Allocation Table and Data Blocks": a bit for each sector, in whole sectors. */
+    /*
+     * The bitmap has one bit per sector and is padded to whole sectors (VHD spec, "Block
+     * Allocation Table and Data Blocks").
+     */
     v->bitmap_bytes = (uint32_t)dc_align_up(v->block_bytes / SECTOR / 8, SECTOR);
     return 0;
 }
@@ -210,9 +221,9 @@ static int vhd_parse(const void *head, size_t len, uint64_t file_bytes,
 }
 
 /*
- * Whether to read the end of the file for a footer. Raw images usually have a multiple of 4 KiB, and the footer of
- * 512 bytes breaks that. Disks that end with a cylinder have other sizes: multiples of 17, 31 or 63 sectors
- * (VHD, "CHS Calculation").
+ * Returns true if the file size suggests a VHD footer. Raw images are usually a multiple of 4
+ * KiB, which a 512-byte footer breaks. Disks of whole cylinders have a multiple of 17, 31 or 63
+ * sectors (VHD spec, "CHS Calculation").
  */
 static bool vhd_may_end(uint64_t file_bytes, bool sure)
 {
@@ -246,8 +257,8 @@ static int vhd_parse_more(const void *tail, size_t len, uint64_t file_bytes,
 }
 
 /*
- * Sectors that the bitmap before a block calls unused are read as they are, which is what QEMU does:
- * programs fill new blocks with zeros.
+ * Decodes a block table entry. Like QEMU, ignores the block's sector bitmap, because writers
+ * fill new blocks with zeros.
  */
 static int entry_read(const struct dc_image_load *load, const uint8_t *entry, uint64_t n,
                       uint64_t len, struct image_extent *ret, struct dc_err *err)

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * format/vhdx.c - Hyper-V's VHDX images: the head, the block table, and the format as all others are described.
- */
+/* format/vhdx.c - parses Hyper-V's VHDX images and implements `dc_image_format` for them. */
 #include "format/vhdx.h"
 
 #include <inttypes.h>
@@ -14,14 +12,14 @@
 
 /* --- Headers, regions and metadata --- */
 
-/* "VHDX, Header Section": where things are in the first MiB. */
+/* Layout of the first MiB (MS-VHDX, "Header Section"). */
 enum {
     HEADER_1 = 64 * 1024,
     HEADER_2 = 128 * 1024,
     HEADER_BYTES = 4096,
     REGIONS_1 = 192 * 1024,
     REGIONS_2 = 256 * 1024,
-    TABLE_BYTES = 64 * 1024, /* of regions, and of metadata */
+    TABLE_BYTES = 64 * 1024, /* Size of a region table or metadata table. */
     CHECKSUM_AT = 4,
 };
 
@@ -29,14 +27,16 @@ enum { ENTRY_BYTES = 32, ENTRIES_MAX = 2047, GUID = 16 };
 
 #define VIRTUAL_MAX (64 * 1024 * DC_GIB)
 #define BLOCK_MAX   (256 * DC_MIB)
-/* "VHDX, BAT": an entry for a sector bitmap follows those of so many sectors' blocks. */
+/*
+ * The BAT has one sector bitmap entry after the blocks for this many sectors (MS-VHDX, "BAT").
+ */
 #define CHUNK_SECTORS (1ull << 23)
 
 #define CONVERT "convert it with: qemu-img convert -O qcow2"
 
 /* --- Checksums --- */
 
-/* Of a structure in which the checksum itself counts as zeros. */
+/* Verifies a structure's CRC-32C, computed with the checksum field set to zero. */
 static bool checksum_fits(const uint8_t *p, size_t len)
 {
     static const uint8_t zeros[4];
@@ -56,7 +56,7 @@ static bool header_is_valid(const uint8_t *h)
     return memcmp(h, "head", 4) == 0 && checksum_fits(h, HEADER_BYTES);
 }
 
-/* "VHDX, Headers": of two the one with the larger sequence number. NULL: none is valid. */
+/* Returns the valid header with the higher sequence number, or NULL (MS-VHDX, "Headers"). */
 static const uint8_t *header_current(const uint8_t *front)
 {
     const uint8_t *one = front + HEADER_1, *two = front + HEADER_2;
@@ -84,7 +84,7 @@ static int header_parse(const uint8_t *h, struct dc_vhdx *v, struct dc_err *err)
 
 /* --- The log --- */
 
-#define LOG_MOST (4 * DC_MIB) /* that is looked through; Hyper-V and QEMU make 1 MiB */
+#define LOG_MOST (4 * DC_MIB) /* Largest log that is searched. Hyper-V and QEMU create 1 MiB. */
 
 static int refuse_log(struct dc_err *err)
 {
@@ -93,7 +93,10 @@ static int refuse_log(struct dc_err *err)
                    "tables yet; apply them with: qemu-img check -r all");
 }
 
-/* "VHDX, Log Entry": each begins at a sector of the log. One that is torn counts as a change, too. */
+/*
+ * Entries start at sector boundaries (MS-VHDX, "Log Entry"). A torn entry also counts as a
+ * pending change.
+ */
 int dc_vhdx_check_log(const void *log, size_t len, const struct dc_vhdx *v, struct dc_err *err)
 {
     enum { SECTOR = 4096, GUID_AT = 32 };
@@ -120,7 +123,7 @@ static bool table_is_valid(const uint8_t *t)
 
 static int region_parse(const uint8_t *e, struct dc_vhdx *v, struct dc_err *err)
 {
-    /* "VHDX, Region Table Entry", as they stand in the file. */
+    /* Region GUIDs in on-disk byte order (MS-VHDX, "Region Table Entry"). */
     static const char bat[] =
         "\x66\x77\xc2\x2d\x23\xf6\x00\x42\x9d\x64\x11\x5e\x9b\xfd\x4a\x08";
     static const char metadata[] =
@@ -176,7 +179,7 @@ int dc_vhdx_parse_front(const void *front_bytes, size_t len, struct dc_vhdx *ret
 
 enum item { PARAMETERS, DISK_SIZE, LOGICAL_SECTOR, ITEMS_NEEDED, OTHER = ITEMS_NEEDED };
 
-/* "VHDX, Known Metadata Items"; `needed` is of those that say how to read the disk. */
+/* See MS-VHDX, "Known Metadata Items". Those marked OTHER are not needed to read the disk. */
 static const struct {
     const char *guid;
     enum item item;
@@ -185,11 +188,12 @@ static const struct {
     {"\x37\x67\xa1\xca\x36\xfa\x43\x4d\xb3\xb6\x33\xf0\xaa\x44\xe7\x6b", PARAMETERS, 8},
     {"\x24\x42\xa5\x2f\x1b\xcd\x76\x48\xb2\x11\x5d\xbe\xd8\x3b\xf4\xb8", DISK_SIZE, 8},
     {"\x1d\xbf\x41\x81\x6f\xa9\x09\x47\xba\x47\xf2\x33\xa8\xfa\xab\x5f", LOGICAL_SECTOR, 4},
-    {"\xc7\x48\xa3\xcd\x5d\x44\x71\x44\x9c\xc9\xe9\x88\x52\x51\xc5\x56", OTHER,
-     0}, /* physical */
-    {"\xab\x12\xca\xbe\xe6\xb2\x23\x45\x93\xef\xc3\x09\xe0\x00\xc7\x46", OTHER,
-     0}, /* page 83 */
-    {"\x2d\x5f\xd3\xa8\x0b\xb3\x4d\x45\xab\xf7\xd3\xd8\x48\x34\xab\x0c", OTHER, 0}, /* parent */
+    /* Physical sector size. */
+    {"\xc7\x48\xa3\xcd\x5d\x44\x71\x44\x9c\xc9\xe9\x88\x52\x51\xc5\x56", OTHER, 0},
+    /* SCSI page 83 data. */
+    {"\xab\x12\xca\xbe\xe6\xb2\x23\x45\x93\xef\xc3\x09\xe0\x00\xc7\x46", OTHER, 0},
+    /* Parent locator. */
+    {"\x2d\x5f\xd3\xa8\x0b\xb3\x4d\x45\xab\xf7\xd3\xd8\x48\x34\xab\x0c", OTHER, 0},
 };
 
 static int item_parse(const uint8_t *region, size_t len, const uint8_t *e,
@@ -246,7 +250,7 @@ int dc_vhdx_parse_metadata(const void *region_bytes, size_t len, struct dc_vhdx 
     return 0;
 }
 
-/* --- Check --- */
+/* --- Validation --- */
 
 static bool overlaps(const struct dc_vhdx_region *r, uint64_t off, uint64_t len)
 {
@@ -344,7 +348,9 @@ uint64_t dc_vhdx_entry_off(const struct dc_vhdx *v, uint64_t i)
 int dc_vhdx_block(const struct dc_vhdx *v, uint64_t file_bytes, const uint8_t entry[8],
                   uint64_t i, uint64_t *ret_off, struct dc_err *err)
 {
-    /* "VHDX, Payload Block BAT Entry States"; 5 is what drafts of the format had for UNMAPPED. */
+    /*
+     * See MS-VHDX, "Payload Block BAT Entry States". Drafts of the format used 5 for UNMAPPED.
+     */
     enum { NOT_PRESENT, UNDEFINED, ZERO, UNMAPPED, UNMAPPED_DRAFT = 5, PRESENT };
     uint64_t off = dc_align_down(dc_le64(entry), DC_MIB);
     uint64_t left = v->virtual_bytes - i * v->block_bytes, len = DC_MIN(left, v->block_bytes);
@@ -374,7 +380,7 @@ int dc_vhdx_block(const struct dc_vhdx *v, uint64_t file_bytes, const uint8_t en
 
 /* --- The format --- */
 
-enum { TABLE_COVERS = 8192 }; /* blocks: 64 KiB of the table */
+enum { TABLE_COVERS = 8192 }; /* Blocks covered by 64 KiB of the table. */
 
 _Static_assert(sizeof(struct dc_vhdx) <= DC_IMAGE_OWN, "a head has room for it");
 
@@ -427,7 +433,7 @@ static int ask_for_log(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_i
     return 0;
 }
 
-/* The front, then the log if there is one, then the metadata. */
+/* Parses the header section, the log if there is one, and the metadata, in successive calls. */
 static int vhdx_parse_more(const void *bytes, size_t len, uint64_t file_bytes,
                            struct dc_image_head *h, struct dc_image_info *info,
                            struct dc_err *err)

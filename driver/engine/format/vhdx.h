@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/vhdx.h - Hyper-V's VHDX images: what the head says, and entries of the block table.
+ * format/vhdx.h - parses the headers and block table of Hyper-V's VHDX images.
  *
- * The format is that of Microsoft's "[MS-VHDX]: Virtual Hard Disk v2 (VHDX) File Format", cited as
- * "VHDX, <section>". Everything that describes the disk is in regions of whole MiB, which a table
- * in the first MiB of the file names: the metadata say how large the disk is, the block
- * allocation table (BAT) where its blocks are.
+ * See Microsoft's [MS-VHDX], "Virtual Hard Disk v2 (VHDX) File Format". A table in the first
+ * MiB lists the file's MiB-aligned regions. The metadata region gives the disk size, and the
+ * block allocation table (BAT) gives each block's location.
  *
- *     dc_vhdx_parse_front()      the first DC_VHDX_FRONT_BYTES: where the regions are
- *     dc_vhdx_check_log()        the log, if the header names one: it must be empty
- *     dc_vhdx_parse_metadata()   the begin of the metadata region: sizes
- *     dc_vhdx_check()            may it be read?
- *     dc_vhdx_block()            an entry of the block table
+ *   dc_vhdx_parse_front()      locates the regions
+ *   dc_vhdx_check_log()        checks that the log, if any, is empty
+ *   dc_vhdx_parse_metadata()   reads the sizes
+ *   dc_vhdx_check()            checks that the image is valid and supported
+ *   dc_vhdx_block()            decodes a BAT entry
  *
- * Failures are DC_CORRUPT for what contradicts the format, DC_UNSUPPORTED for what others read.
+ * Invalid images give DC_CORRUPT, and valid but unsupported ones give DC_UNSUPPORTED.
  */
 #pragma once
 #include <stdbool.h>
@@ -24,8 +23,8 @@
 
 extern const struct dc_image_format dc_image_vhdx;
 
-#define DC_VHDX_FRONT_BYTES    (320 * 1024) /* both headers and both region tables         */
-#define DC_VHDX_METADATA_BYTES (128 * 1024) /* of the region: its table, and what it names */
+#define DC_VHDX_FRONT_BYTES    (320 * 1024) /* Covers both headers and both region tables. */
+#define DC_VHDX_METADATA_BYTES (128 * 1024) /* Covers the metadata table and its items. */
 
 struct dc_vhdx_region {
     uint64_t off, bytes;
@@ -33,29 +32,35 @@ struct dc_vhdx_region {
 
 struct dc_vhdx {
     struct dc_vhdx_region bat, metadata, log;
-    uint8_t log_guid[16]; /* of the entries of the log that count; zeros: none do */
+    uint8_t log_guid[16]; /* GUID of the valid log entries, or all zeros if the log is empty. */
     uint64_t virtual_bytes;
     uint32_t block_bytes;
-    uint32_t sector_bytes; /* of the disk, logical: 512 or 4096 */
-    bool fixed;            /* its blocks are there from the start */
+    uint32_t sector_bytes; /* Logical sector size: 512 or 4096. */
+    bool fixed;            /* All blocks are preallocated. */
     bool has_parent;
 };
 
 int dc_vhdx_parse_front(const void *front, size_t len, struct dc_vhdx *ret, struct dc_err *err);
-/* Of an image that was not closed. log: all of v->log. DC_UNSUPPORTED: it has changes. */
+/*
+ * Checks the complete log of an image that was not closed cleanly. Fails with DC_UNSUPPORTED if
+ * it has pending changes.
+ */
 int dc_vhdx_check_log(const void *log, size_t len, const struct dc_vhdx *v, struct dc_err *err);
-/* region: bytes from v->metadata.off on; what is not in them is DC_CORRUPT. */
+/* Parses the data at `v->metadata.off`. A required item beyond `len` gives DC_CORRUPT. */
 int dc_vhdx_parse_metadata(const void *region, size_t len, struct dc_vhdx *v,
                            struct dc_err *err);
-/* file_bytes: of the whole image file; UINT64_MAX: not known. The first: before they are parsed. */
+/*
+ * These validate the metadata's location (before it is parsed) and the whole image.
+ * `file_bytes` is UINT64_MAX if unknown.
+ */
 int dc_vhdx_check_metadata(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_err *err);
 int dc_vhdx_check(const struct dc_vhdx *v, uint64_t file_bytes, struct dc_err *err);
 
 uint64_t dc_vhdx_blocks(const struct dc_vhdx *v);
-/* So many entries of blocks are followed by one of another kind. */
+/* Returns the number of block entries before each sector bitmap entry in the BAT. */
 uint64_t dc_vhdx_chunk_blocks(const struct dc_vhdx *v);
-/* Where the entry of block i is in the table, in bytes. */
+/* Returns the byte offset of block `i`'s entry in the BAT. */
 uint64_t dc_vhdx_entry_off(const struct dc_vhdx *v, uint64_t i);
-/* Where block i begins in the file; 0: it reads as zeros. */
+/* Decodes the BAT entry of block `i` into its file offset, or 0 if it reads as zeros. */
 int dc_vhdx_block(const struct dc_vhdx *v, uint64_t file_bytes, const uint8_t entry[8],
                   uint64_t i, uint64_t *ret_off, struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* format/vmdk.c - the VMDK format, as all others are described: see format/image_format.h. */
+/* format/vmdk.c - walks the grain tables, and implements `dc_image_format` for VMDK. */
 #include "format/vmdk.h"
 
 #include <stdio.h>
@@ -10,14 +10,15 @@
 #include "format/image_load.h"
 #include "format/vmdk_descriptor.h"
 
-/* Tables that are so near each other are read together. */
+/* Grain tables at most this far apart are read together. */
 enum { GAP_MOST = 64 * 1024 };
 
-#define JOINED_COVERS (32 * DC_MIB) /* as a usual grain table does */
+#define JOINED_COVERS (32 * DC_MIB) /* Disk bytes covered by a typical grain table. */
 
 struct vmdk {
     struct dc_vmdk_header header;
-    const struct dc_vmdk_layout *layout; /* in its place; NULL: the image is one file */
+    /* Replaces `header` for a multi-file image. Otherwise NULL. */
+    const struct dc_vmdk_layout *layout;
 };
 
 _Static_assert(sizeof(struct vmdk) <= DC_IMAGE_OWN, "a head has room for it");
@@ -34,12 +35,12 @@ static const struct dc_vmdk_header *header_of(const struct dc_image_head *h)
 
 void dc_vmdk_head_make(const struct dc_vmdk_header *h, struct dc_image_head *ret)
 {
-    *ret =
-        (struct dc_image_head){.format = &dc_image_vmdk,
-                               .virtual_bytes = h->virtual_bytes,
-                               .table_covers = dc_vmdk_table_covers(h),
-                               .tables_off = h->dir_off, /* the redundant ones stand before */
-                               .exclusive = true};
+    *ret = (struct dc_image_head){.format = &dc_image_vmdk,
+                                  .virtual_bytes = h->virtual_bytes,
+                                  .table_covers = dc_vmdk_table_covers(h),
+                                  /* Only the redundant tables come earlier. */
+                                  .tables_off = h->dir_off,
+                                  .exclusive = true};
     if (dc_vmdk_is_packed(h)) {
         ret->cluster_bytes = (uint32_t)h->grain_bytes;
         ret->packing = DC_BLOCK_ZLIB;
@@ -91,7 +92,10 @@ static int vmdk_parse(const void *head, size_t len, uint64_t file_bytes,
 
 /* --- Tables --- */
 
-/* The header of a stream-optimised image does not know where they are. */
+/*
+ * Reads the footer of a stream-optimized image, whose header lacks the grain directory's
+ * offset.
+ */
 static int footer_read(struct dc_image_load *load, struct dc_err *err)
 {
     struct dc_image_map *map = load->build.map;
@@ -114,10 +118,13 @@ static int footer_read(struct dc_image_load *load, struct dc_err *err)
     return 0;
 }
 
-/* A file with tables, and where it is: its own offsets count from there. */
+/*
+ * A sparse file within the concatenated extents. Its internal offsets are relative to
+ * `file_off`.
+ */
 struct sparse {
     const struct dc_vmdk_header *h;
-    uint64_t start; /* of its range of the disk */
+    uint64_t start; /* Disk offset of the extent. */
     uint64_t file_off, file_bytes;
 };
 
@@ -128,7 +135,7 @@ static const uint8_t *find_directory_entry(const struct dc_image_load *load,
                             4);
 }
 
-/* As much of the grain directory as there is room for. */
+/* Requests as much of the grain directory as fits in the buffer. */
 static int directory_want(struct dc_image_load *load, const struct sparse *s, uint64_t index,
                           struct dc_err *err)
 {
@@ -141,7 +148,10 @@ static int directory_want(struct dc_image_load *load, const struct sparse *s, ui
     return 0;
 }
 
-/* Where the last of the tables ends that follow the one of index, with few bytes between them. */
+/*
+ * Extends `end` over the closely spaced grain tables after `index`, up to offset `most`.
+ * Returns the new end.
+ */
 static uint64_t tables_end(const struct dc_image_load *load, const struct sparse *s,
                            uint64_t index, uint64_t end, uint64_t most)
 {
@@ -175,7 +185,7 @@ static int table_want(struct dc_image_load *load, const struct sparse *s, uint64
     return 0;
 }
 
-/* The grain with the byte at load->guest, from there on and up to `end` at most. */
+/* Adds the grain at `load->guest` to the map, stopping at disk offset `end`. */
 static int grain_add(struct dc_image_load *load, const struct sparse *s, const uint8_t *table,
                      uint64_t end, struct dc_err *err)
 {
@@ -188,7 +198,8 @@ static int grain_add(struct dc_image_load *load, const struct sparse *s, const u
 
     if (dc_vmdk_grain(h, s->file_bytes, entry, at - within, &host, err) != 0)
         return -1;
-    if (host != 0 && dc_vmdk_is_packed(h)) { /* its marker knows how long it is */
+    /* Only the marker has the compressed size, so use an upper bound. */
+    if (host != 0 && dc_vmdk_is_packed(h)) {
         uint64_t most = 2 * h->grain_bytes, there = s->file_bytes - host;
 
         e.kind = DC_IMAGE_PACKED;
@@ -201,7 +212,7 @@ static int grain_add(struct dc_image_load *load, const struct sparse *s, const u
     return image_load_add(load, &e, err);
 }
 
-/* One table, or `most` bytes of the disk. */
+/* Walks one grain table, or at most `most` bytes of the disk. */
 static int walk_sparse(struct dc_image_load *load, const struct sparse *s, uint64_t most,
                        struct dc_err *err)
 {
@@ -259,7 +270,10 @@ static int vmdk_walk(struct dc_image_load *load, struct dc_err *err)
 
 /* --- Streams --- */
 
-/* The tables of a sparse image stand before its grains; a stream-optimised one needs none. */
+/*
+ * An uncompressed image has its tables first, so it uses the generic stream reader. A
+ * stream-optimized image needs no tables.
+ */
 static int vmdk_stream(struct dc_stage *up, const struct dc_image_head *h,
                        const struct dc_image_stream_options *options, struct dc_loop *loop,
                        struct dc_waker waker, struct dc_stage **ret, struct dc_err *err)

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/vmdk_descriptor.c - the text that says what a VMDK image is made of.
+ * format/vmdk_descriptor.c - parses VMDK descriptors.
  *
- * Sources: "VMDK, The Descriptor File"; for what VMware's products write beyond that, libvmdk's description of the format.
+ * Sources: "The Descriptor File" in the VMDK spec, and libvmdk's format description for
+ * VMware's undocumented additions.
  */
 #include "format/vmdk_descriptor.h"
 
@@ -20,7 +21,7 @@
 #define NO_PARENT "ffffffff"
 #define CONVERT   "qemu-img convert -O qcow2"
 
-enum { NAME_MOST = 255 }; /* bytes of the name of a file */
+enum { NAME_MOST = 255 }; /* Maximum length of a file name. */
 
 /* --- Lines --- */
 
@@ -35,7 +36,10 @@ static void skip_blanks(struct text *t)
         t->at++;
 }
 
-/* The next line, without its end and the blanks before it. False: there is none. */
+/*
+ * Takes the next line, without leading blanks or the newline. Returns false at the end of the
+ * text.
+ */
 static bool next_line(struct text *rest, struct text *ret)
 {
     const char *end = memchr(rest->at, '\n', rest->len);
@@ -50,20 +54,23 @@ static bool next_line(struct text *rest, struct text *ret)
     return true;
 }
 
-/* What strangers wrote goes into logs: printable ASCII alone, up to a quote or the line's end. */
+/*
+ * Copies an untrusted value up to a quote or the end of the line. Replaces anything but
+ * printable ASCII, since it may be logged.
+ */
 static void copy_value(struct text from, char ret[DC_VMDK_NAME])
 {
     size_t n = 0;
 
     for (; n < from.len && n < DC_VMDK_NAME - 1 && !strchr("\"\r", from.at[n]); n++)
         ret[n] = (char)(from.at[n] >= ' ' && from.at[n] < 0x7f ? from.at[n] : '?');
-    while (n > 0 &&
-           (from.at[n - 1] == ' ' || from.at[n - 1] == '\t')) /* as VMware writes them */
+    /* VMware writes trailing blanks. */
+    while (n > 0 && (from.at[n - 1] == ' ' || from.at[n - 1] == '\t'))
         n--;
     ret[n] = '\0';
 }
 
-/* "key=value", "key = "value"". */
+/* Extracts the value if the line has the form key=value or key = "value". */
 static bool take_value(struct text line, const char *key, char ret[DC_VMDK_NAME])
 {
     size_t n = strlen(key);
@@ -80,7 +87,7 @@ static bool take_value(struct text line, const char *key, char ret[DC_VMDK_NAME]
     return true;
 }
 
-/* The next word, or what stands between quotes. */
+/* Takes the next word or quoted string from the line. */
 static struct text take_word(struct text *line)
 {
     const bool quoted = line->len > 0 && line->at[0] == '"';
@@ -89,7 +96,7 @@ static struct text take_word(struct text *line)
     while (quoted + word.len < line->len && !strchr(quoted ? "\"" : " \t\"", word.at[word.len]))
         word.len++;
     const size_t used = word.len + 2 * (size_t)quoted;
-    if (used > line->len) /* the quote is not closed */
+    if (used > line->len) /* Unterminated quote. */
         return (struct text){line->at, 0};
     line->at += used;
     line->len -= used;
@@ -102,7 +109,7 @@ static bool is_word(struct text word, const char *text)
     return word.len == strlen(text) && strncasecmp(word.at, text, word.len) == 0;
 }
 
-/* RW 8192 FLAT "disk-flat.vmdk" 0 */
+/* The fields of a line such as: RW 8192 FLAT "disk-flat.vmdk" 0 */
 struct extent_line {
     struct text access, sectors, type, name, offset;
 };
@@ -118,7 +125,7 @@ static bool split_extent(struct text line, struct extent_line *ret)
            is_word(ret->access, "NOACCESS");
 }
 
-/* --- What it says of the image --- */
+/* --- Image properties --- */
 
 bool dc_vmdk_is_descriptor(const void *head, size_t len)
 {
@@ -126,7 +133,7 @@ bool dc_vmdk_is_descriptor(const void *head, size_t len)
     struct text rest = {text, dc_plain_text(head, DC_MIN(len, DC_IMAGE_HEAD_BYTES), text)},
                 line;
 
-    /* Who writes one by hand may leave the first line out. */
+    /* A hand-written descriptor may omit the signature line. */
     while (next_line(&rest, &line)) {
         if (strncasecmp(line.at, SIGNATURE, strlen(SIGNATURE)) == 0)
             return true;
@@ -183,7 +190,7 @@ static int check_complete(const struct dc_vmdk_header *h, struct dc_err *err)
 
 int dc_vmdk_descriptor_check(const struct dc_vmdk_header *h, struct dc_err *err)
 {
-    /* One file with the disk's bytes as they are: "VMDK, Simple Extents". */
+    /* These types store raw data in one file (VMDK spec, "Simple Extents"). */
     const bool flat = strcasecmp(h->create_type, "monolithicFlat") == 0 ||
                       strcasecmp(h->create_type, "vmfs") == 0;
     const char *type = h->create_type[0] ? h->create_type : "of an unknown type";
@@ -242,7 +249,7 @@ void dc_vmdk_layout_unref(struct dc_vmdk_layout *layout)
 int dc_vmdk_layout_add(struct dc_vmdk_layout *layout, enum dc_vmdk_extent_kind kind,
                        const char *name, uint64_t bytes, uint64_t offset, struct dc_err *err)
 {
-    const uint64_t most = 1ull << 50; /* VMware's largest disk has 62 TiB */
+    const uint64_t most = 1ull << 50; /* VMware's largest disk is 62 TiB. */
 
     if (layout->n == DC_VMDK_EXTENTS_MOST)
         return dc_fail(err, DC_UNSUPPORTED, 0,
@@ -281,7 +288,7 @@ const struct dc_vmdk_extent *dc_vmdk_layout_find(const struct dc_vmdk_layout *la
     return &layout->extents[low];
 }
 
-/* --- The lines of extents --- */
+/* --- Extent lines --- */
 
 static bool parse_sectors(struct text word, uint64_t *ret_bytes)
 {
@@ -304,7 +311,10 @@ static bool is_utf8(const char *name)
     return true;
 }
 
-/* VMware on Windows writes names in the code page of the machine; elsewhere the files have them in UTF-8. */
+/*
+ * Converts a Latin-1 name to UTF-8. VMware on Windows writes names in the host's code page, but
+ * the files have UTF-8 names elsewhere.
+ */
 static void convert_latin(struct text word, char *ret)
 {
     for (size_t i = 0; i < word.len; i++) {
@@ -317,7 +327,9 @@ static void convert_latin(struct text word, char *ret)
     *ret = '\0';
 }
 
-/* Whoever wrote the descriptor chooses the name: it must not lead out of the folder. */
+/*
+ * Extracts an extent's file name. The name is untrusted and must not lead out of the directory.
+ */
 static int take_name(struct text word, bool latin, char ret[2 * NAME_MOST + 1],
                      struct dc_err *err)
 {
@@ -389,7 +401,10 @@ static int refuse_line(struct text line, struct dc_err *err)
         dc_visible_copy(text, shown, sizeof shown));
 }
 
-/* A line that is passed over might be an extent, and all behind it would be in the wrong place. */
+/*
+ * Parses one line. Malformed lines are errors, because skipping an extent would misplace all
+ * later data.
+ */
 static int take_line(struct text line, bool latin, struct dc_vmdk_layout *layout,
                      struct dc_err *err)
 {

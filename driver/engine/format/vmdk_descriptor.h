@@ -1,72 +1,93 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/vmdk_descriptor.h - the text that says what a VMDK image is made of: "VMDK, The Descriptor File". Pure.
+ * format/vmdk_descriptor.h - parses VMDK descriptors (VMDK spec, "The Descriptor File").
  *
- * An image of one file has it behind its header. Otherwise it is a file of its own, and names the extents: files
- * beside it, each with one range of the disk.
+ * A single-file image embeds its descriptor after the header. Otherwise the descriptor is a
+ * text file that lists the extents: files in the same directory, each holding one range of the
+ * disk.
  */
 #pragma once
 #include "base/crypto/digest.h"
 #include "format/vmdk.h"
 
-/* Of a file of its own. 2 TiB in extents of 2 GiB need 60 KiB; a look at a source reads 256 KiB. */
+/*
+ * Size limit for a descriptor file, small enough for a probe to read. A 2 TiB disk in 2 GiB
+ * extents needs 60 KiB.
+ */
 #define DC_VMDK_DESCRIPTOR_MOST (250 * 1024u)
 #define DC_VMDK_EXTENTS_MOST    4096u
 
-/* Whether a file with these first bytes is one. */
+/* Returns true if `head` is the start of a VMDK descriptor. */
 bool dc_vmdk_is_descriptor(const void *head, size_t len);
-/* Into *h, what its first DC_IMAGE_HEAD_BYTES say. Text that ends early says nothing of what is behind. */
+/*
+ * Extracts values from the descriptor's first DC_IMAGE_HEAD_BYTES into `*h`. Truncated text is
+ * accepted.
+ */
 void dc_vmdk_descriptor_parse(const void *text, size_t len, struct dc_vmdk_header *h);
-/* DC_UNSUPPORTED: the disk is not, or not completely, in the file of this header. */
+/* Fails with DC_UNSUPPORTED if the disk is encrypted or is not entirely in this file. */
 int dc_vmdk_descriptor_check(const struct dc_vmdk_header *h, struct dc_err *err);
 
 enum dc_vmdk_extent_kind {
-    DC_EXTENT_FLAT,   /* the bytes of the disk as they are */
-    DC_EXTENT_SPARSE, /* with a header and tables of its own */
-    DC_EXTENT_ZERO,   /* without a file */
+    DC_EXTENT_FLAT,   /* Raw disk data. */
+    DC_EXTENT_SPARSE, /* Has its own header and tables. */
+    DC_EXTENT_ZERO,   /* All zeros, without a file. */
 };
 
 struct dc_vmdk_extent {
     enum dc_vmdk_extent_kind kind;
-    char *name;            /* of a file in the descriptor's folder, never a path; ZERO: NULL */
-    uint64_t start, bytes; /* of the disk */
-    uint64_t offset;       /* FLAT: bytes of its file before them */
-    /* Set by who has looked at its file: source/extents.h. */
-    uint64_t file_off, file_bytes; /* where that is, if all files stand one after the other */
+    /* File name in the descriptor's directory, never a path. NULL for DC_EXTENT_ZERO. */
+    char *name;
+    uint64_t start, bytes; /* Disk offset and length. */
+    uint64_t offset;       /* File offset of a flat extent's data. */
+    /* The remaining fields are set by dc_source_extents_survey(). */
+    /* The file's offset within the concatenated extents, and its size. */
+    uint64_t file_off, file_bytes;
     char validator[256];
-    char validators[320]; /* both the ETag and the date: source/version.h */
+    char validators[320]; /* ETag and date. See source/version.h. */
     bool seekable;
-    struct dc_vmdk_header header; /* SPARSE */
+    struct dc_vmdk_header header; /* For DC_EXTENT_SPARSE. */
 };
 
-/* The extents of a disk, in their order. */
+/* A disk's extents, in disk order. */
 struct dc_vmdk_layout {
     struct dc_vmdk_extent *extents;
     size_t n, room;
-    uint64_t bytes;             /* of the disk */
-    char digest[DC_SHA256_HEX]; /* of the descriptor */
-    char *path; /* of the descriptor in its archive; malloc'ed; NULL: it is in none */
+    uint64_t bytes;             /* Size of the disk. */
+    char digest[DC_SHA256_HEX]; /* SHA-256 of the descriptor. */
+    char *path;                 /* The descriptor's path in its archive (owned), or NULL. */
     unsigned users;
 };
 
-/* An empty one. References are counted without locks: for one thread. NULL is allowed for both. */
+/*
+ * Creates an empty layout. Reference counting is not thread-safe. The ref and unref functions
+ * accept NULL.
+ */
 int dc_vmdk_layout_new(struct dc_vmdk_layout **ret, struct dc_err *err);
 struct dc_vmdk_layout *dc_vmdk_layout_ref(struct dc_vmdk_layout *layout);
 void dc_vmdk_layout_unref(struct dc_vmdk_layout *layout);
-/* Append an extent. name is copied. DC_CORRUPT, DC_UNSUPPORTED: the disk gets too large, or has too many. */
+/*
+ * Appends an extent and copies `name`. Fails with DC_CORRUPT if the disk gets too large, and
+ * with DC_UNSUPPORTED if it has too many extents.
+ */
 int dc_vmdk_layout_add(struct dc_vmdk_layout *layout, enum dc_vmdk_extent_kind kind,
                        const char *name, uint64_t bytes, uint64_t offset, struct dc_err *err);
 /*
- * All of a descriptor's file. DC_CORRUPT: a line cannot be understood. DC_UNSUPPORTED: it is of a snapshot, a device or
- * an encrypted disk, or names a file that is not beside it.
+ * Parses a complete descriptor file. Fails with DC_CORRUPT on a malformed line. Fails with
+ * DC_UNSUPPORTED for a snapshot, a device, an encrypted disk or a file outside the descriptor's
+ * directory.
  */
 int dc_vmdk_layout_parse(const void *text, size_t len, struct dc_vmdk_layout **ret,
                          struct dc_err *err);
-/* The extent with this byte of the disk, which is below layout->bytes. */
+/*
+ * Returns the extent that contains disk offset `off`, which must be less than `layout->bytes`.
+ */
 const struct dc_vmdk_extent *dc_vmdk_layout_find(const struct dc_vmdk_layout *layout,
                                                  uint64_t off);
 
-/* Pull a descriptor's file into text, which begins as DC_BUF(DC_VMDK_DESCRIPTOR_MOST). END: all of it is there. */
+/*
+ * Reads a descriptor into `text`, initialized with DC_BUF(DC_VMDK_DESCRIPTOR_MOST). Returns
+ * DC_PULL_END when it is complete.
+ */
 struct dc_buf;
 enum dc_pull dc_vmdk_descriptor_read(struct dc_stage *from, struct dc_buf *text,
                                      struct dc_err *err);

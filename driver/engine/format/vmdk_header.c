@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * format/vmdk_header.c - the head of a VMDK image: its header, and what of them is refused.
- */
+/* format/vmdk_header.c - parses and validates VMDK headers, table entries and markers. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -9,7 +7,7 @@
 #include "format/vmdk.h"
 #include "format/vmdk_descriptor.h"
 
-/* "VMDK, Hosted Sparse Extents": the header's fields, packed and little-endian. */
+/* Offsets of the packed little-endian header fields (VMDK spec, "Hosted Sparse Extents"). */
 enum {
     AT_VERSION = 4,
     AT_FLAGS = 8,
@@ -30,22 +28,26 @@ enum {
     FLAG_COMPRESSED = 1 << 16,
     FLAG_MARKERS = 1 << 17,
 };
-/* A reader has to know what the upper half says; of it, both bits above. */
+/* Readers must understand every flag in the upper 16 bits. Only the two above are known. */
 #define UNKNOWN_FLAGS 0xfffc0000u
 
 enum {
     VERSION_MAX = 3,
-    TABLE_ENTRIES_MAX = 512, /* of all that VMware and others write, and what QEMU reads */
-    ZERO_GRAIN = 1,          /* in a table: nothing but the header is at this sector      */
+    /* The largest table that known writers produce, and QEMU's limit. */
+    TABLE_ENTRIES_MAX = 512,
+    ZERO_GRAIN = 1, /* This table entry means zeros, since no grain can be at sector 1. */
 };
-#define GRAIN_MAX  (2 * DC_MIB)          /* 64 KiB are usual                     */
-#define TABLES_MAX (32ull * 1024 * 1024) /* QEMU's limit; 1 TiB has 32768 of them */
+#define GRAIN_MAX  (2 * DC_MIB)          /* Grains are usually 64 KiB. */
+#define TABLES_MAX (32ull * 1024 * 1024) /* QEMU's limit. A 1 TiB disk has 32768 tables. */
 
 #define CONVERT_IT "convert it with: qemu-img convert -O qcow2"
 
 /* --- Header --- */
 
-/* Sectors as bytes; what cannot be becomes more than any file has. */
+/*
+ * Reads a sector count and converts it to bytes. On overflow, returns a value larger than any
+ * file.
+ */
 static uint64_t load_sectors(const uint8_t *at)
 {
     uint64_t bytes = UINT64_MAX - 1;
@@ -70,7 +72,7 @@ static void sparse_parse(const uint8_t *head, struct dc_vmdk_header *h)
     h->line_ends = memcmp(head + AT_LINE_ENDS, "\n \r\n", 4) == 0;
 }
 
-/* The descriptor that is in the image, as far as it is in the head. */
+/* Parses the part of the embedded descriptor that lies within `head`. */
 static void embedded_parse(const uint8_t *head, size_t len, struct dc_vmdk_header *h)
 {
     uint64_t off = load_sectors(head + AT_DESCRIPTOR), end;
@@ -80,7 +82,7 @@ static void embedded_parse(const uint8_t *head, size_t len, struct dc_vmdk_heade
     if (off == 0)
         return;
     if (!dc_add(off, bytes, &end) || off >= len) {
-        h->described = true; /* or so it is said */
+        h->described = true; /* The descriptor is out of reach, so trust the header. */
         return;
     }
     h->head_end = DC_MAX(h->head_end, end);
@@ -233,7 +235,7 @@ int dc_vmdk_extent_parse(const void *head, size_t len, uint64_t file_bytes, uint
     if (len < 4 || memcmp(head, "KDMV", 4) != 0)
         return dc_fail(err, DC_CORRUPT, 0,
                        "it does not begin as a sparse extent does; fetch the file again");
-    /* The descriptor that counts is the one that has named it. */
+    /* Ignore any embedded descriptor. The one that lists this extent applies. */
     if (dc_vmdk_parse(head, DC_MIN(len, (size_t)DC_VMDK_SECTOR), &h, err) != 0)
         return -1;
     h.described = true;
@@ -321,7 +323,7 @@ int dc_vmdk_grain(const struct dc_vmdk_header *h, uint64_t file_bytes, const uin
                   uint64_t guest, uint64_t *ret_off, struct dc_err *err)
 {
     uint64_t sector = dc_le32(entry), left = h->virtual_bytes - guest;
-    /* The file need not hold what the disk has not. */
+    /* The part of the last grain beyond the disk's end need not be stored. */
     uint64_t len = dc_vmdk_is_packed(h) ? DC_VMDK_MARKER_BYTES : DC_MIN(left, h->grain_bytes);
 
     *ret_off = 0;
@@ -336,7 +338,7 @@ int dc_vmdk_grain(const struct dc_vmdk_header *h, uint64_t file_bytes, const uin
 
 /* --- Markers --- */
 
-/* Behind a marker that does not tell: Xen Orchestra leaves the size out. */
+/* Returns the default payload size for a marker. Xen Orchestra omits the size. */
 static uint64_t usual_bytes(const struct dc_vmdk_header *h, uint32_t type)
 {
     if (type == DC_VMDK_MARK_TABLE)

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * format/vmdk_stream.c - reads a stream-optimised VMDK image from start to end.
+ * format/vmdk_stream.c - reads a stream-optimized VMDK image sequentially, in three phases:
  *
- * FRONT   skip the header, the descriptor, and tables if they come first
- *     GRAINS  read markers, each followed by a grain or a table
- *     REST    read what follows the end marker or the last grain
+ *   FRONT    skip the header, the descriptor and any leading tables
+ *   GRAINS   read markers, each followed by a grain or a table
+ *   REST     read whatever follows the end marker or the last grain
  *
- * QEMU writes no end marker, so a file that was cut off after a grain looks complete. But QEMU writes the tables
- * first: hashes of the offsets in them are added up, and that of each grain is subtracted. 0 in the end: none is missing.
+ * QEMU writes no end marker, so a file truncated after a grain looks complete. However, QEMU
+ * writes the tables first. Hashes of the offsets in them are summed, and each grain's hash is
+ * subtracted. A final sum of 0 means that no grain is missing.
  */
 #include "format/vmdk.h"
 
@@ -19,7 +20,7 @@
 #include "base/num.h"
 #include "decode/block_decoder.h"
 
-enum { IN_BYTES = 256 * 1024 }; /* at least; more if a grain needs it */
+enum { IN_BYTES = 256 * 1024 }; /* Minimum size of the input buffer. */
 
 struct vmdk_stream {
     struct dc_stage st;
@@ -29,21 +30,23 @@ struct vmdk_stream {
     struct dc_block_decoder *decoder;
     enum { STREAM_FRONT, STREAM_GRAINS, STREAM_REST } phase;
 
-    uint8_t *in; /* buffer with `have` bytes of the file, from offset pos */
+    uint8_t *in; /* Input buffer. Holds `have` unread bytes, starting at file offset `pos`. */
     size_t have, room, used;
     uint64_t pos;
-    uint64_t tables;  /* FRONT: offset of the grain tables */
-    uint64_t missing; /* place_sum() of the offsets in the tables, minus those of the grains */
+    uint64_t tables; /* File offset of the grain tables. */
+    /* Hash sum of the grain offsets in the tables, minus those of the grains read. */
+    uint64_t missing;
 
-    bool closed;   /* GRAINS: no grain has come since a grain directory or a footer */
-    uint64_t skip; /* GRAINS: bytes to skip: a table, or the rest of a sector */
-    struct dc_vmdk_marker grain; /* current marker; bytes 0: not read yet */
-    uint64_t next;               /* bytes of the disk delivered so far */
-    uint8_t *out;  /* for a grain larger than the caller's buffer; NULL: not needed so far */
-    uint64_t held; /* bytes of it still to be delivered */
+    bool closed;   /* A grain directory or footer has been seen since the last grain. */
+    uint64_t skip; /* Bytes of table data or padding left to skip. */
+    /* The next grain's marker. `bytes` is 0 until it has been read. */
+    struct dc_vmdk_marker grain;
+    uint64_t next; /* Disk bytes delivered so far. */
+    uint8_t *out;  /* Allocated on demand for grains larger than the caller's buffer. */
+    uint64_t held; /* Bytes of `out` not yet delivered. */
 };
 
-/* --- Bytes of the file --- */
+/* --- The input buffer --- */
 
 static void bytes_take(struct vmdk_stream *s, size_t n)
 {
@@ -57,7 +60,10 @@ static const uint8_t *bytes_at(const struct vmdk_stream *s)
     return s->in + s->used;
 }
 
-/* Read until len bytes are in the buffer, <= room. END: the file ends before. */
+/*
+ * Reads until `len` bytes, at most `s->room`, are buffered. Returns DC_PULL_END if the file
+ * ends first.
+ */
 static enum dc_pull bytes_gather(struct vmdk_stream *s, size_t len, struct dc_err *err)
 {
     if (s->have >= len)
@@ -70,7 +76,7 @@ static enum dc_pull bytes_gather(struct vmdk_stream *s, size_t len, struct dc_er
 
         if (got != DC_PULL_SPAN)
             return got;
-        assert(piece.len <= piece.cap); /* sources tell of holes in pieces of the buffer */
+        assert(piece.len <= piece.cap); /* Without `whole_holes`, a hole fits the buffer. */
         if (piece.kind == DC_SPAN_ZERO)
             memset(piece.buf, 0, (size_t)piece.len);
         s->have += (size_t)piece.len;
@@ -78,7 +84,7 @@ static enum dc_pull bytes_gather(struct vmdk_stream *s, size_t len, struct dc_er
     return DC_PULL_SPAN;
 }
 
-/* The next bytes, at least one and at most len of them. */
+/* Buffers at least one byte, and sets `*ret` to the number available, up to `len`. */
 static enum dc_pull bytes_some(struct vmdk_stream *s, uint64_t len, size_t *ret,
                                struct dc_err *err)
 {
@@ -98,9 +104,9 @@ static enum dc_pull cut_off(const struct vmdk_stream *s, struct dc_err *err)
     return DC_PULL_FAIL;
 }
 
-/* --- FRONT --- */
+/* --- The header and leading tables --- */
 
-/* A hash of an offset, to be summed up: the finaliser of MurmurHash3. */
+/* Hashes a sector number for an order-independent sum. Uses the MurmurHash3 finalizer. */
 static uint64_t place_sum(uint64_t sector)
 {
     uint64_t n = sector * 0x9e3779b97f4a7c15ull + 1;
@@ -119,10 +125,11 @@ static enum dc_pull front_pass(struct vmdk_stream *s, struct dc_err *err)
 {
     while (s->pos < front_end(s)) {
         size_t n = 0;
+        /* Tables are sector-aligned, so this reads exactly one entry. */
         enum dc_pull got =
             s->pos < s->tables
                 ? bytes_some(s, DC_MIN(s->tables, front_end(s)) - s->pos, &n, err)
-                : bytes_gather(s, 4, err); /* all begins at sectors */
+                : bytes_gather(s, 4, err);
 
         if (got != DC_PULL_SPAN)
             return got == DC_PULL_END ? cut_off(s, err) : got;
@@ -138,7 +145,7 @@ static enum dc_pull front_pass(struct vmdk_stream *s, struct dc_err *err)
     return DC_PULL_SPAN;
 }
 
-/* --- GRAINS --- */
+/* --- Grains --- */
 
 static int order_check(const struct vmdk_stream *s, struct dc_err *err)
 {
@@ -165,7 +172,7 @@ static enum dc_pull skip_pass(struct vmdk_stream *s, struct dc_err *err)
     return DC_PULL_SPAN;
 }
 
-/* The file has ended without an end marker. */
+/* Handles a file that ends without an end marker, and fails unless all grains were seen. */
 static enum dc_pull end_unmarked(struct vmdk_stream *s, struct dc_err *err)
 {
     if (s->have > 0 || s->h.dir_off == DC_VMDK_DIR_IN_END || s->missing != 0)
@@ -174,7 +181,10 @@ static enum dc_pull end_unmarked(struct vmdk_stream *s, struct dc_err *err)
     return DC_PULL_END;
 }
 
-/* The end marker is a sector of zeros, as damage or an unfinished download leaves them too. */
+/*
+ * Accepts an end marker only if the image is complete. The marker is just a sector of zeros,
+ * which damage or an unfinished download can also produce.
+ */
 static enum dc_pull end_marked(struct vmdk_stream *s, struct dc_err *err)
 {
     bool tables_known = s->h.dir_off != DC_VMDK_DIR_IN_END;
@@ -193,7 +203,7 @@ static enum dc_pull end_marked(struct vmdk_stream *s, struct dc_err *err)
     return DC_PULL_FAIL;
 }
 
-/* The marker of the next grain. END: there is none. */
+/* Reads up to the next grain's marker. Returns DC_PULL_END if there are no more grains. */
 static enum dc_pull grain_next(struct vmdk_stream *s, struct dc_err *err)
 {
     while (s->grain.bytes == 0) {
@@ -221,7 +231,10 @@ static enum dc_pull grain_next(struct vmdk_stream *s, struct dc_err *err)
     return DC_PULL_SPAN;
 }
 
-/* The grain, all of whose bytes are there, to out: a whole one, whatever the disk has of it. */
+/*
+ * Decompresses the buffered grain. `out` must hold a whole grain, even if the disk ends after
+ * `len` bytes.
+ */
 static int grain_unpack(struct vmdk_stream *s, void *out, uint64_t len, struct dc_err *err)
 {
     uint64_t bytes = DC_VMDK_GRAIN_HEAD + s->grain.bytes;
@@ -246,9 +259,9 @@ static void zeros_give(struct vmdk_stream *s, struct dc_span *span, uint64_t to)
     s->next = to;
 }
 
-/* --- A puller's buffer: as many grains that follow each other as there are, and fit --- */
+/* --- Filling the caller's buffer with consecutive grains --- */
 
-/* The next piece of a grain that has no room in a buffer. */
+/* Delivers the next part of a grain that is larger than the caller's buffer. */
 static void held_give(struct vmdk_stream *s, struct dc_span *span)
 {
     uint64_t room = dc_align_down(span->cap, s->block), len = DC_MIN(s->held, room);
@@ -261,7 +274,10 @@ static void held_give(struct vmdk_stream *s, struct dc_span *span)
     s->held -= len;
 }
 
-/* Another grain behind the *len bytes of the buffer. END: there is none, or it does not go there. */
+/*
+ * Appends the next grain to the `*len` bytes in the span. Returns DC_PULL_END if there is none,
+ * or if it is not adjacent or does not fit.
+ */
 static enum dc_pull grain_add(struct vmdk_stream *s, struct dc_span *span, uint64_t *len,
                               struct dc_err *err)
 {
@@ -316,7 +332,7 @@ static enum dc_pull grains_pull(struct vmdk_stream *s, struct dc_span *span, str
     return DC_PULL_SPAN;
 }
 
-/* --- REST --- */
+/* --- Trailing data --- */
 
 static enum dc_pull rest_pass(struct vmdk_stream *s, struct dc_err *err)
 {
