@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/download.c - a connection: take a range -> pull, write, as often as needed -> let its answer end -> take the next. */
+/*
+ * files/download.c - each connection claims a range, downloads and writes it, lets the response
+ * finish, and claims the next.
+ */
 #include "files/download.h"
 
 #include <assert.h>
@@ -16,29 +19,38 @@
 #include "net/width.h"
 
 #define BUFFER_BYTES (256 * DC_KIB)
-/* Each range is a request, and hubs count those. */
+/* Split each file into few ranges, because hubs rate-limit requests. */
 #define RANGES_A_FILE 16
 #define RANGE_LEAST   (16 * DC_MIB)
 
 enum {
-    CONNECTIONS_FIRST = 16, /* small files need many, however fast one is */
+    /* Start with many connections, which small files need however fast each one is. */
+    CONNECTIONS_FIRST = 16,
     LOOK_MS = 500,
-    FIRST_PLAIN_TRIES = 2, /* ranges have used up their retries, so the server may be down */
+    /*
+     * Few retries for the fallback GET, since range requests have already failed and the server
+     * may be down.
+     */
+    FIRST_PLAIN_TRIES = 2,
 };
 
-/* Each is the fallback for those before it. Without ranges, a file gets one connection. */
+/*
+ * How files are requested, in order of preference. Without ranges, each file uses one
+ * connection.
+ */
 enum request_mode {
     REQUEST_RANGE,
-    REQUEST_RANGE_OR_FILE, /* the server ignores ranges, so they are cut out of the whole file */
+    /* The server ignores ranges, so extract them from the full response. */
+    REQUEST_RANGE_OR_FILE,
     REQUEST_PLAIN_GET,
 };
 
 struct open_file {
     bool is_open;
-    struct begun_file begun; /* its gaps are those that no connection has taken */
+    struct begun_file begun; /* Its gaps are the ranges that no connection has claimed. */
     unsigned readers;
-    uint64_t summed; /* as the last job has told */
-    bool has_jobs;   /* so its digest is settled */
+    uint64_t summed; /* Bytes hashed, as reported by the last write job. */
+    bool has_jobs;   /* Writing has begun, so the expected checksum cannot change. */
     struct s3_checksum stored;
     struct written_file out;
     char path[PATH_MAX], version[FILE_VERSION_SIZE], digest[DC_DIGEST_TEXT];
@@ -46,35 +58,36 @@ struct open_file {
 
 struct connection {
     struct download *d;
-    struct open_file *file;    /* NULL: all of its range is written */
-    struct dc_source *source;  /* NULL: its answer has ended */
-    uint64_t written, at, end; /* of the file: what is before `at` was given to the writer */
-    bool writes;               /* the job is under way */
+    struct open_file *file;   /* NULL once the whole range is written. */
+    struct dc_source *source; /* NULL once the response has ended. */
+    /* File offsets: written so far, passed to the writer, and end of the range. */
+    uint64_t written, at, end;
+    bool writes; /* The write job is running. */
     enum request_mode mode;
     struct write_job job;
-    char *buffers; /* two: the job has one, and the source keeps the other */
+    char *buffers; /* Two buffers: one for the write job and one for the source. */
 };
 
 struct download {
     struct lister *lister;
     struct file_writer writer;
     struct file_reader reader;
-    uint64_t next; /* in the list */
+    uint64_t next; /* List position of the next file to open. */
     struct open_file files[FILES_OPEN_MAX];
     unsigned n_open, turn;
     struct connection connections[FILES_CONNECTIONS_MAX];
-    unsigned n_connections; /* that have buffers */
-    struct dc_width width;  /* how many of them take a range */
+    unsigned n_connections; /* Connections whose buffers are allocated. */
+    struct dc_width width;  /* Decides how many connections may claim ranges. */
     struct {
         uint64_t ms, received;
         uint32_t retries;
-        unsigned ranges; /* that have ended since then */
-    } look;              /* the last one at the width */
+        unsigned ranges; /* Ranges completed since the sample. */
+    } look;              /* Counters at the last throughput sample. */
     enum request_mode mode;
-    /* Why ranges were given up. Cleared once a plain GET is answered. */
+    /* The error that ended the use of ranges. Cleared once a plain GET succeeds. */
     struct dc_err range_err;
     struct download_counts counts;
-    struct dc_err err; /* of the first job that has failed */
+    struct dc_err err; /* The first error from a write job or a header check. */
 };
 
 static int name_file(const struct open_file *f, struct dc_err *err)
@@ -86,7 +99,10 @@ static int name_file(const struct open_file *f, struct dc_err *err)
 
 /* --- Files --- */
 
-/* Large files get threads of their own, as far as there are any: a digest is computed by one. */
+/*
+ * Picks the least loaded writer thread. Large files should not share one, since each file is
+ * hashed by a single thread.
+ */
 static unsigned choose_thread(struct download *d)
 {
     const unsigned n = d->writer.threads.n;
@@ -125,7 +141,7 @@ static struct open_file *open_file(struct download *d, const struct file_entry *
     return f;
 }
 
-/* *ret NULL: the list has no more. */
+/* Opens the next file in the list. Sets `*ret` to NULL at the end. */
 static int open_next_file(struct download *d, struct open_file **ret, struct dc_err *err)
 {
     struct file_entry e = {.kind = FILE_DIRECTORY};
@@ -164,14 +180,20 @@ static int reopen_files(struct download *d, const struct resume_point *point,
     return 0;
 }
 
-/* Bytes that are asked for and not in its digest. Files that are alike in this have their MD5s computed together. */
+/*
+ * Returns the bytes requested but not yet hashed. Keeping this even across files lets their
+ * MD5s be computed together.
+ */
 static uint64_t count_ahead(const struct open_file *f)
 {
     return f->readers == 0 ? 0
                            : f->begun.gaps[0].from - DC_MIN(f->summed, f->begun.gaps[0].from);
 }
 
-/* *ret NULL: no file needs a connection. One without bytes to read needs one for its last job. */
+/*
+ * Picks a file for an idle connection, or sets `*ret` to NULL. A file with nothing left to read
+ * still needs one for its final write job.
+ */
 static int choose_file(struct download *d, struct open_file **ret, struct dc_err *err)
 {
     struct open_file *best = NULL, *next = NULL;
@@ -201,7 +223,7 @@ static void close_source(struct connection *c)
     dc_stage_close(&dc_steal(c->source)->st);
 }
 
-/* Where the first byte of its file is that the writer has not been given. */
+/* Returns the offset of the file's first byte that has not been passed to the writer. */
 static uint64_t find_complete(const struct download *d, const struct open_file *f)
 {
     uint64_t first = f->begun.n_gaps > 0 ? f->begun.gaps[0].from : f->out.entry.size;
@@ -214,7 +236,10 @@ static uint64_t find_complete(const struct download *d, const struct open_file *
     return first;
 }
 
-/* An ETag may only look like an MD5, so a checksum that the store names takes its place. */
+/*
+ * Selects the expected checksum. One reported by the store is preferred, since an ETag may only
+ * look like an MD5.
+ */
 static void settle_digest(struct open_file *f)
 {
     if (!f->digest[0] || f->stored.digest[0])
@@ -279,7 +304,10 @@ static void on_written(struct dc_loop_work *work)
     d->lister->access.waker.wake(d->lister->access.waker.arg);
 }
 
-/* Other digests than the MD5 in an ETag hold however the object is encrypted. */
+/*
+ * Checks a file's response headers. If encryption makes the ETag differ from the MD5, only the
+ * store's other checksums are used.
+ */
 static void on_file_head(void *arg, const struct dc_http_head *head)
 {
     struct open_file *f = ((struct connection *)arg)->file;
@@ -312,7 +340,7 @@ static struct file_gap take_range(struct open_file *f, uint64_t limit)
     return range;
 }
 
-/* The first gap, with those that follow it without a byte between them. */
+/* Claims the file's first gap together with all gaps adjacent to it. */
 static struct file_gap take_rest(struct open_file *f)
 {
     struct file_gap range = take_range(f, UINT64_MAX);
@@ -322,7 +350,10 @@ static struct file_gap take_rest(struct open_file *f)
     return range;
 }
 
-/* Only a journal that Decant has not written leads to more gaps than fit: they become one. */
+/*
+ * Inserts a gap in order. If the array is full, which only a foreign journal can cause, merges
+ * all gaps into one.
+ */
 static void add_gap(struct begun_file *f, struct file_gap gap)
 {
     if (f->n_gaps == FILE_GAPS_MAX) {
@@ -384,7 +415,10 @@ static int request_range(struct connection *c, struct dc_err *err)
                : name_file(f, err);
 }
 
-/* A source is read to its end, so that its connection serves the next one. What fails there does not matter. */
+/*
+ * Pulls the next buffer of a range. The response is read to its end so that the connection can
+ * be reused, but errors after the last byte are ignored.
+ */
 static int pull_range(struct connection *c, struct dc_err *err)
 {
     struct dc_span span = {.buf = c->job.buf, .cap = c->job.cap, .keep = true};
@@ -422,7 +456,10 @@ static int pull_range(struct connection *c, struct dc_err *err)
     return name_file(c->file, err);
 }
 
-/* All connections of the file wait for it, and each may be the one that sees the answer. */
+/*
+ * Advances the file's checksum query. Any of the file's connections may see the result, so the
+ * others are then woken.
+ */
 static int await_checksum(struct download *d, struct open_file *f, struct dc_err *err)
 {
     const enum dc_pull got = s3_checksum_step(&f->stored, d->lister, &f->out.entry, err);
@@ -462,7 +499,7 @@ static int step_connection(struct connection *c, bool *has_work, struct dc_err *
     return step_range(c, err);
 }
 
-/* --- All of them --- */
+/* --- The download as a whole --- */
 
 static void judge_width(struct download *d, uint64_t until, unsigned most)
 {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/download.h - reads the files of a list over several connections, and hands their bytes to the writer.
+ * files/download.h - downloads a list of files over several connections, and passes the data to
+ * the writer threads.
  *
- * A connection reads one range at a time: a small file, or up to a sixteenth of a large one. It has two buffers: while one is written,
- * its source fills the other.
+ * Each connection reads one range at a time: a small file, or a part of a large one. It has two
+ * buffers, so that one can be filled while the other is written.
  */
 #pragma once
 #include "files/lister.h"
@@ -11,38 +12,42 @@
 
 struct download;
 
-/* Of this run. */
+/* Download statistics for the current run. */
 struct download_counts {
-    uint64_t pulled, written; /* bytes */
-    uint64_t files;           /* that are complete */
-    uint64_t unverified;      /* complete files that had no digest, also of earlier runs */
+    uint64_t pulled, written; /* Bytes received and written. */
+    uint64_t files;           /* Completed files. */
+    /* Completed files without a checksum, including those from earlier runs. */
+    uint64_t unverified;
     uint32_t retries;
-    unsigned connections; /* that read now */
-    bool writes;          /* a thread has bytes to write */
-    const char
-        *waits; /* what all of them wait for; "": not all do. Valid until the next call */
+    unsigned connections; /* Active connections. */
+    bool writes;          /* A write is in progress. */
+    /* The reason if all connections are waiting, otherwise "". Valid until the next call. */
+    const char *waits;
 };
 
 struct download_request {
     const struct file_list *list;
     const struct file_meta *meta;
-    const struct resume_point *point; /* to go on from */
-    int dir;                          /* that gets the files */
+    const struct resume_point *point; /* Where to resume. */
+    int dir;                          /* Destination directory. */
 };
 
-/* lister, list and meta are borrowed until it is closed. */
+/* Starts a download. The lister, list and metadata must outlive it. */
 int download_open(struct lister *lister, const struct download_request *request,
                   struct download **ret, struct dc_err *err);
 /*
- * WAIT: the lister's waker runs when there is more to do. END: all files are complete. FAIL. No more is read once counts.pulled has
- * reached `until`. It finds the number of connections by itself, up to `connections`.
+ * Advances the download, using at most `connections`. Reading pauses once `until` bytes have
+ * been pulled. Returns DC_PULL_END when all files are complete. After DC_PULL_WAIT, call again
+ * when the lister's waker runs.
  */
 enum dc_pull download_step(struct download *d, uint64_t until, unsigned connections,
                            struct dc_err *err);
-/* Read no more. False: jobs are still under way, and the waker runs. */
+/*
+ * Stops reading. Returns false if writes are still running, in which case the waker will run.
+ */
 bool download_stop(struct download *d);
-/* What is written by now; `fill` stays. */
+/* Stores the current progress in `*ret`, leaving its `fill` and layer state unchanged. */
 void download_get_point(const struct download *d, struct resume_point *ret);
 struct download_counts download_get_counts(const struct download *d);
-/* After END, or once it has stopped. NULL is allowed. */
+/* Call after DC_PULL_END or a successful download_stop(). Accepts NULL. */
 void download_close(struct download *d);

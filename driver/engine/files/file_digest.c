@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/file_digest.c - a hash or a CRC: of the bytes, with what git or a tar has around them, or of the checksums of parts. */
+/*
+ * files/file_digest.c - computes a hash or CRC over a file's content, its git or tar framing,
+ * or its parts' checksums.
+ */
 #include "files/file_digest.h"
 
 #include <inttypes.h>
@@ -40,7 +43,7 @@ static int print_sum(const struct file_digest *d, const struct running_sum *s,
     return 0;
 }
 
-/* --- Of a file --- */
+/* --- File checksums --- */
 
 /* git's ID is the SHA-1 of "blob SIZE", a zero byte and the content. */
 int file_digest_init(struct file_digest *d, const struct file_entry *e,
@@ -76,7 +79,7 @@ bool file_digest_takes_any_order(const struct file_digest *d)
     return d->crc.bytes > 0 && d->parts->n == 0 && !d->frame;
 }
 
-/* Its checksum counts as bytes, not as digits. */
+/* Adds the finished part's checksum, in binary form, to the composite checksum. */
 static int end_part(struct file_digest *d, struct dc_err *err)
 {
     char text[DC_DIGEST_TEXT];

@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/file_digest.h - the checksum of one file, computed in the way of its source. For one thread. */
+/*
+ * files/file_digest.h - computes a file's checksum in the same way as its source. Not
+ * thread-safe.
+ */
 #pragma once
 #include "base/crypto/crc.h"
 #include "files/file_list.h"
 #include "files/single_file.h"
 
-/* Of an object whose checksum is that of the checksums of its parts. */
+/* The parts of a multipart object, whose checksum is computed from the parts' checksums. */
 struct file_parts {
-    uint64_t *ends; /* bytes, in rising order; the last is its size */
-    unsigned n;     /* 0: it is of the bytes */
+    uint64_t *ends; /* End offset of each part, ascending. The last is the object's size. */
+    unsigned n;     /* 0 if the checksum covers the content directly. */
     bool are_guessed;
 };
 
 struct running_sum {
-    struct dc_digest *hash; /* NULL: it is a CRC */
+    struct dc_digest *hash; /* NULL for a CRC. */
     uint64_t crc;
 };
 
@@ -24,24 +27,31 @@ struct file_digest {
     char algorithm[16];
     struct dc_crc crc;
     struct running_sum of_bytes, of_parts;
-    unsigned part; /* that of_bytes is of */
+    unsigned part; /* Index of the part being hashed. */
 };
 
 /*
- * e has a digest. frame: that it covers too; NULL: none. All three are borrowed. d is zeroed or done, and ends in
- * file_digest_done() also after a failure.
+ * Starts the checksum of `e`, which must have a digest. `frame` is surrounding data that the
+ * checksum also covers, or NULL. `e`, `frame` and `parts` are borrowed. `d` must not be in use.
+ * Call file_digest_done() even after a failure.
  */
 int file_digest_init(struct file_digest *d, const struct file_entry *e,
                      const struct file_frame *frame, const struct file_parts *parts,
                      struct dc_err *err);
-void file_digest_done(struct file_digest *d); /* twice is allowed */
-/* False: each piece has to follow the one before. */
+void file_digest_done(struct file_digest *d); /* May be called twice. */
+/* Returns true if data may be added out of order. */
 bool file_digest_takes_any_order(const struct file_digest *d);
 int file_digest_add(struct file_digest *d, uint64_t off, const char *data, size_t len,
                     struct dc_err *err);
-/* Each byte was added once. DC_CORRUPT: the entry has another checksum. */
+/*
+ * Call after adding every byte exactly once. Fails with DC_CORRUPT if the checksum differs from
+ * the listed one.
+ */
 int file_digest_compare(struct file_digest *d, struct dc_err *err);
 
-/* "ALGORITHM:HEX" of a checksum in base64. False: it is none, or NULL, or of an algorithm that is not computed here. */
+/*
+ * Converts a base64 checksum to "ALGORITHM:HEX". Returns false if `coded` is NULL or invalid,
+ * or if the algorithm is unsupported.
+ */
 bool file_digest_from_base64(const char *algorithm, const char *coded,
                              char ret[DC_DIGEST_TEXT]);

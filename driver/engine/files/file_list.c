@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/file_list.c - selects files by patterns, checks their names, and keeps them as records. */
+/*
+ * files/file_list.c - selects files by patterns, checks their names, and keeps them as records.
+ */
 #include "files/file_list.h"
 
 #include <assert.h>
@@ -14,14 +16,15 @@
 #include "base/system/files.h"
 #include "base/text/text.h"
 
-#define HELD_MAX      (4 * DC_MIB) /* some 30,000 files */
-#define ARCHIVES_STEP 64           /* the size of a manifest bounds their number */
+#define HELD_MAX (4 * DC_MIB) /* About 30,000 files. */
+/* Growth step of the array. The manifest's size limit bounds its length. */
+#define ARCHIVES_STEP 64
 #define BYTES_MAX     (UINT64_C(1) << 60)
 
-/* Behind it: path, version and digest, each with its NUL. */
+/* A list record. It is followed by the NUL-terminated path, version and digest. */
 struct record {
     uint64_t size;
-    uint32_t texts; /* bytes */
+    uint32_t texts; /* Total length of the three strings. */
     uint16_t name_at, kind;
 };
 
@@ -49,7 +52,7 @@ void file_list_done(struct file_list *l)
     free(dc_steal(l->archives));
 }
 
-/* --- Which are taken --- */
+/* --- Include and exclude patterns --- */
 
 static bool is_taken(const struct file_list *l, uint64_t included, uint64_t excluded)
 {
@@ -85,7 +88,7 @@ int file_list_check_patterns(const struct file_list *l, struct dc_err *err)
                : dc_fail(err, DC_NOT_FOUND, 0, "the patterns leave no file; exclude less");
 }
 
-/* Two names must not become one path, so none is corrected. */
+/* Rejects names that are not clean paths. Normalizing them could make two names collide. */
 static int check_name(const struct file_entry *e, char ret[PATH_MAX], struct dc_err *err)
 {
     const size_t len = strlen(e->path) - (e->kind == FILE_DIRECTORY);
@@ -132,7 +135,10 @@ static int keep_record(struct file_list *l, const struct file_entry *e, const ch
                  1;
     memcpy(bytes, &head, sizeof head);
     const size_t len = sizeof head + head.texts;
-    /* An index follows from the other entries, and the digest in a journal is without it. */
+    /*
+     * Leave the index out of the digest. It is derived from the other entries, and journals
+     * store the digest without it.
+     */
     if ((e->kind != FILE_INDEX && dc_digest_add(l->digest, bytes, len, err) != 0) ||
         (l->held.len + len > HELD_MAX && spill_records(l, err) != 0))
         return -1;
@@ -148,7 +154,7 @@ static int keep_record(struct file_list *l, const struct file_entry *e, const ch
     return 0;
 }
 
-/* Each slash ends the name of a folder; those of the entry before are counted already. */
+/* Counts the directories in `path` that the previous entry did not share. */
 static void count_folders(struct file_list *l, const char *path)
 {
     const char *last = strrchr(path, '/');
@@ -177,7 +183,7 @@ int file_list_add(struct file_list *l, const struct file_entry *e, struct dc_err
             FILE_LIST_MAX);
     if (e->size > BYTES_MAX - l->bytes)
         return dc_fail(err, DC_UNSUPPORTED, 0, "the files of the source have more than 1 EiB");
-    if (strpbrk(e->version, "\r\n")) /* a version goes into a header or a URL */
+    if (strpbrk(e->version, "\r\n")) /* The version is used in headers and URLs. */
         return dc_fail(err, DC_REMOTE, 0,
                        "the source lists an ETag, version or date that has a line break");
     count_folders(l, e->path);
@@ -187,7 +193,9 @@ int file_list_add(struct file_list *l, const struct file_entry *e, struct dc_err
     return keep_record(l, e, path, err);
 }
 
-/* What an archive adds to the files depends on the patterns. */
+/*
+ * Adds patterns to the list's digest, since they determine which files an archive contributes.
+ */
 static int digest_patterns(struct file_list *l, const char *const *patterns, struct dc_err *err)
 {
     for (; patterns && *patterns; patterns++) {
@@ -248,7 +256,7 @@ int file_list_end(struct file_list *l, char ret[DC_DIGEST_TEXT], struct dc_err *
     return dc_digest_finish(l->digest, ret, err);
 }
 
-/* The bytes from `at` on, with a whole record. NULL: see errno. */
+/* Returns a pointer to the complete record at `at`, or NULL with errno set. */
 static const char *load_records(struct file_reader *r, uint64_t at)
 {
     const struct file_list *l = r->list;
@@ -264,7 +272,7 @@ static const char *load_records(struct file_reader *r, uint64_t at)
     return r->len > 0 ? r->buf + (at - r->from) : NULL;
 }
 
-/* Returns its length. */
+/* Decodes a record and returns its length. */
 static size_t parse_record(const char *bytes, struct file_entry *ret)
 {
     struct record head;

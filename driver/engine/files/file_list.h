@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/file_list.h - the files that are taken of a source, in the order in which it lists them.
+ * files/file_list.h - the files selected from a source, in listing order.
  *
- * A list is written once and then only read, by any thread. Its first 4 MiB are in memory; a longer one is in a file without a name.
+ * A list is built once and may then be read by any thread. Up to 4 MiB are kept in memory. A
+ * longer list goes to an unnamed temporary file.
  */
 #pragma once
 #include <limits.h>
@@ -19,9 +20,10 @@
 
 enum file_kind {
     FILE_REGULAR,
-    FILE_DIRECTORY, /* that is made even if nothing is in it */
-    FILE_TEXT,      /* part of a layout, not of the source: its content is its version */
-    FILE_INDEX, /* the same, with content that its lister makes from the entries before it */
+    FILE_DIRECTORY, /* Created even if it is empty. */
+    FILE_TEXT,      /* A generated file for a cache layout. Its content is in `version`. */
+    /* A generated index of the preceding entries. The lister supplies its content. */
+    FILE_INDEX,
 };
 
 static inline bool file_is_of_layout(enum file_kind kind)
@@ -33,62 +35,85 @@ static inline bool file_is_of_layout(enum file_kind kind)
 struct file_entry {
     enum file_kind kind;
     uint64_t size;
-    const char *
-        path; /* below the target; of a directory with a slash at its end, until it is in a list */
-    size_t name_at;      /* where in path the source's name for it begins */
-    const char *version; /* for its lister; "": none */
-    const char *
-        digest; /* "ALGORITHM:HEX" of base/crypto/digest.h or base/crypto/crc.h, "git:HEX" of a blob; "": none */
+    /*
+     * Relative to the target. A directory's path ends with a slash, which file_list_add()
+     * removes.
+     */
+    const char *path;
+    size_t name_at;      /* Offset in `path` where the source's name for the file begins. */
+    const char *version; /* Lister-specific version, or "". */
+    /*
+     * Expected checksum: "ALGORITHM:HEX" (base/crypto/digest.h or base/crypto/crc.h), "git:HEX"
+     * for a git blob, or "".
+     */
+    const char *digest;
 };
 
 struct file_list {
     const char *const *include, *const *exclude;
-    uint64_t included, excluded; /* a bit for each pattern that has matched */
-    uint64_t offered;            /* files of the source, taken or not */
+    uint64_t included, excluded; /* One bit for each pattern that has matched. */
+    uint64_t offered;            /* Files in the source, including those filtered out. */
     uint64_t entries, files, bytes;
-    uint64_t folders;           /* one counts again if the list comes back to it */
-    char last_folder[PATH_MAX]; /* of the last entry, with a slash at its end */
+    uint64_t folders; /* May overcount, if the list returns to a directory that it had left. */
+    char last_folder[PATH_MAX]; /* Directory of the last entry, with a trailing slash. */
     struct dc_digest *digest;
-    struct dc_buf largest; /* the record of the largest file; empty: none has a byte */
+    struct dc_buf largest; /* Record of the largest file. Empty if all files are empty. */
     uint64_t largest_bytes;
-    /* Layers that are tar archives, from the lowest up. What is in them is not in the list, and shows when they are unpacked. */
+    /*
+     * Layers that are tar archives, lowest first. Their files are not listed, and are known
+     * only after unpacking.
+     */
     struct dc_oci_blob *archives;
     size_t n_archives;
-    uint64_t archive_bytes; /* as served */
-    bool is_image;          /* they replace and delete what those below have */
+    uint64_t archive_bytes; /* Total download size of the archives. */
+    /* The archives are image layers, which may replace and delete files of lower ones. */
+    bool is_image;
 
-    int dir, spool; /* borrowed, -1: none; -1: not needed so far */
+    /* Directory for the temporary file (borrowed), and that file. Either may be -1. */
+    int dir, spool;
     struct dc_buf held;
-    uint64_t length;  /* of all records */
-    bool only_counts; /* the records are not kept */
+    uint64_t length;  /* Total size of all records. */
+    bool only_counts; /* Entries are counted but not stored. */
 };
 
-/* dir: for what does not fit into memory; -1: a list that long is only counted. spec is borrowed. */
+/*
+ * Creates an empty list, which borrows `spec`. A long list is stored in `dir`, or is only
+ * counted if `dir` is -1.
+ */
 int file_list_init(struct file_list *l, const struct dc_source_spec *spec, int dir,
                    struct dc_err *err);
-void file_list_done(struct file_list *l); /* a zeroed one is allowed */
+void file_list_done(struct file_list *l); /* Accepts a zeroed struct. */
 
-/* Unless the patterns leave it out. DC_BAD_INPUT: its name is no path. DC_UNSUPPORTED: there are too many. */
+/*
+ * Adds an entry unless the patterns filter it out. Fails with DC_BAD_INPUT for an invalid path,
+ * and with DC_UNSUPPORTED for too many files.
+ */
 int file_list_add(struct file_list *l, const struct file_entry *e, struct dc_err *err);
-/* Unless a pattern to exclude matches name, as that of a file or of a folder; name NULL: it has none. */
+/*
+ * Adds a tar layer unless an exclude pattern matches `name` as a file or directory. `name` may
+ * be NULL.
+ */
 int file_list_add_archive(struct file_list *l, const char *name, const char *digest,
                           uint64_t bytes, struct dc_err *err);
-/* Whether such a pattern matches. */
+/* Returns true if an exclude pattern matches the layer's name. */
 bool file_list_excludes_archive(const struct file_list *l, const char *name);
-/* Whether the patterns take this name. */
+/* Returns true if the include and exclude patterns select `name`. */
 bool file_list_takes(const struct file_list *l, const char *name);
-/* DC_NOT_FOUND: there are no files, or a pattern has matched none. */
+/* Fails with DC_NOT_FOUND if no file is selected or if any pattern matched nothing. */
 int file_list_check_patterns(const struct file_list *l, struct dc_err *err);
-/* Also of a list that only counts. *ret is valid until the list changes. False: no file has a byte. */
+/*
+ * Gets the largest file, even if entries are only counted. `*ret` is valid until the list
+ * changes. Returns false if all files are empty.
+ */
 bool file_list_find_largest(const struct file_list *l, struct file_entry *ret);
-/* No more entries come. ret: the same for the same entries. */
+/* Finishes the list, and stores a digest of its entries in `ret`. */
 int file_list_end(struct file_list *l, char ret[DC_DIGEST_TEXT], struct dc_err *err);
 
-/* --- Reading. A position is that of a record in the list; the first is 0, and `length` is behind the last. --- */
+/* --- Reading. A position is a record's byte offset, from 0 up to the list's `length`. --- */
 
 #define FILE_RECORD_MAX (16 + PATH_MAX + FILE_VERSION_SIZE + DC_DIGEST_TEXT)
 
-/* Set list; the rest begins as zero. */
+/* Set `list` and zero the other fields. */
 struct file_reader {
     const struct file_list *list;
     uint64_t from;
@@ -96,6 +121,6 @@ struct file_reader {
     char buf[4 * FILE_RECORD_MAX];
 };
 
-/* The entry at *at, which moves to the next. *ret is valid until the next call. */
+/* Reads the entry at `*at` and advances `*at`. `*ret` is valid until the next call. */
 int file_reader_next(struct file_reader *r, uint64_t *at, struct file_entry *ret,
                      struct dc_err *err);

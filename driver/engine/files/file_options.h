@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/file_options.h - names that users of a fill of files share with it. */
+/* files/file_options.h - constants shared with the callers of a directory fill. */
 #pragma once
 #include "base/text/text.h"
 
 #define DC_HUB_SCHEME       "hf://"
 #define DC_LAYOUT_HUB_CACHE "hub-cache"
-/* What that layout has below the folder of the repository, for a target that is this folder. */
+/*
+ * Like the hub cache layout, but the target is the repository's own directory within the cache.
+ */
 #define DC_LAYOUT_HUB_REPOSITORY "hub-repository"
-/* In the target, until the fill has ended well. */
+/* Staging directory in the target, removed when the fill succeeds. */
 #define DC_FILES_STAGING ".decant-files"
-#define DC_FILES_JOURNAL "journal" /* in that folder, once there is something to go on with */
+/* Created in the staging directory once there is progress to resume. */
+#define DC_FILES_JOURNAL "journal"
 
 /* Whether a source of files with this URL is a single file on a web server. */
 static inline bool dc_files_is_single(const char *url)

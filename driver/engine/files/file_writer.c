@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/file_writer.c - open -> write, and sum up, as often as there are jobs -> compare, set owner and mode, close. */
+/*
+ * files/file_writer.c - opens a file, writes and hashes each job's data, then verifies the
+ * checksum and sets the owner and mode.
+ */
 #include "files/file_writer.h"
 
 #include <errno.h>
@@ -99,7 +102,10 @@ static int sum_job(struct file_writer *w, struct write_job *job, struct dc_err *
 
 /* --- One job --- */
 
-/* The earlier run may have completed it after its last checkpoint, and made it read-only. */
+/*
+ * Reopens a partly written file. The earlier run may have completed it after its last
+ * checkpoint and made it read-only.
+ */
 static int reopen_file(struct tree *t, struct written_file *f, struct dc_err *err)
 {
     const char *name = NULL;
@@ -135,7 +141,9 @@ static int open_file(struct tree *t, const struct write_job *job, struct dc_err 
     return 0;
 }
 
-/* A file that comes in one piece is summed from its buffer. */
+/*
+ * Adds an MD5 file to the backlog, unless it arrives in one buffer and can be hashed directly.
+ */
 static void join_backlog(struct file_writer *w, const struct write_job *job)
 {
     struct written_file *f = job->file;
@@ -197,7 +205,8 @@ static void run_thread(void *arg, unsigned index)
     while ((link = dc_channel_take(&w->jobs[index]))) {
         struct write_job *job = dc_container_of(link, struct write_job, link);
 
-        if (job->file->err.kind == DC_OK) /* else it must never count as complete */
+        /* Skip jobs after an error, so that the file never counts as complete. */
+        if (job->file->err.kind == DC_OK)
             (void)run_job(w, &w->trees[index], job, &job->file->err);
         job->err = job->file->err;
         dc_loop_post(w->loop, &job->back);
@@ -211,9 +220,8 @@ int file_writer_open(struct file_writer *w, struct dc_loop *loop, int root,
 
     if (sched_getaffinity(0, sizeof processors, &processors) == 0 &&
         CPU_COUNT(&processors) <= DC_THREADS_MAX)
-        w->chunks = aligned_alloc(WRITE_BUFFER_ALIGN,
-                                  DC_THREADS_MAX *
-                                      sizeof *w->chunks); /* it is slower without, no more */
+        /* If this allocation fails, hashing is only slower. */
+        w->chunks = aligned_alloc(WRITE_BUFFER_ALIGN, DC_THREADS_MAX * sizeof *w->chunks);
     md5_backlog_init(&w->backlog);
     w->loop = loop;
     w->meta = meta;

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/files_fill.c - a fill of files as a state machine.
+ * files/files_fill.c - the state machine of a directory fill.
  *
- *   list -> prepare -> download -> [list again, or for each archive: [copy] -> unpack -> merge] -> publish -> done
+ *   list -> prepare -> download -> [list again] -> publish -> done
+ *   for each archive, after the download: [copy] -> unpack -> merge
  *
- * A bucket has no version of a whole folder, and a list of it is no snapshot. But if it is the same before and after, and each object
- * was read in the version of the list, then the folder has been like that at one time.
+ * A bucket prefix has no version, and a listing is not atomic. But if the listing is the same
+ * before and after the download, and each object was read in its listed version, the result is
+ * a consistent snapshot.
  *
- * A compressed stream cannot be entered in its middle. So a large archive is first copied into the target like any other file, with
- * checkpoints. If the registry has no ranges or the room runs out, the copy is dropped, and the archive is read as a stream.
+ * A compressed stream cannot be resumed in the middle, so a large archive is first copied to
+ * the target with checkpoints, like any other file. If space runs out, the copy is deleted and
+ * the archive is streamed instead.
  *
- * What blocks (staging.h) runs in a thread, one task at a time. Checkpoints are such tasks, and the download goes on meanwhile.
+ * Blocking operations (staging.h) run in a thread, one task at a time. Checkpoints are such
+ * tasks, and the download continues during them.
  */
 #include "files/files_fill.h"
 
@@ -35,7 +39,10 @@
 
 #define CHECKPOINT_NS    DC_NS_PER_S
 #define CHECKPOINT_BYTES (16 * DC_MIB)
-/* With what connections have received beside that, a kill costs less than 64 MiB. */
+/*
+ * Limit on data not yet checkpointed. Including the connections' buffers, a crash loses less
+ * than 64 MiB.
+ */
 #define UNSAVED_MAX (48 * DC_MIB)
 
 enum files_state {
@@ -54,20 +61,24 @@ enum files_state {
 };
 
 struct staging_task {
-    int (*run)(struct staging *s, struct dc_err *err); /* NULL: none runs */
+    int (*run)(struct staging *s, struct dc_err *err); /* NULL if no task is running. */
     struct dc_threads thread;
     struct dc_loop_work back;
-    uint64_t covers; /* bytes of this run that are durable after it */
+    uint64_t covers; /* Bytes from this run that are durable once the task succeeds. */
     struct dc_err err;
 };
 
-/* The archive at hand. It may be written more than once: as a copy, from that, and as a stream. The furthest counts as progress. */
+/*
+ * State of the current archive. It may be copied, unpacked from the copy, and then streamed.
+ * Progress shows whichever of these got furthest.
+ */
 struct layer_run {
     const struct dc_oci_blob *blob;
     bool has_copy;
-    struct file_list copy;   /* of that one file */
-    uint64_t resumed;        /* bytes of it */
-    uint64_t written, files; /* by what is closed, beyond those bytes */
+    struct file_list copy; /* A list that contains only the archive. */
+    uint64_t resumed;      /* Bytes of the copy kept from an earlier run. */
+    /* Progress of finished transfers of this archive, excluding `resumed`. */
+    uint64_t written, files;
 };
 
 struct dc_files_fill {
@@ -76,17 +87,20 @@ struct dc_files_fill {
     struct dc_source_spec source;
     struct lister_access access;
     struct listing listing, again;
-    struct staging staging; /* the task's while one runs */
+    struct staging staging; /* Owned by the task thread while a task runs. */
     struct staging_task task;
-    struct download *download;   /* of the list, then of a copy; NULL: none */
-    struct layer_unpack *unpack; /* NULL: none runs */
-    struct layer_entries layer;  /* its thread's, then the task's */
+    /* Downloads the listed files, or later an archive. May be NULL. */
+    struct download *download;
+    struct layer_unpack *unpack; /* NULL unless an archive is being unpacked. */
+    struct layer_entries layer;  /* Used by the unpacking thread, then by the merge task. */
     struct layer_run run;
-    struct download_counts past;  /* of the list and the archives that this run is done with */
-    struct download_counts saved; /* when the last checkpoint began */
+    /* Totals for the files and archives that this run has finished. */
+    struct download_counts past;
+    struct download_counts saved; /* Counters at the start of the last checkpoint. */
     uint64_t saved_ns, durable;
-    bool is_refused;               /* for what its archives have turned out to hold */
-    struct dc_fill_progress known; /* what tasks have found */
+    bool is_refused; /* The unpacked archives did not satisfy the patterns. */
+    /* Progress fields set by the listing and by completed tasks. */
+    struct dc_fill_progress known;
 };
 
 /* --- Tasks --- */
@@ -117,7 +131,7 @@ static void on_task_done(struct dc_loop_work *work)
     f->access.waker.wake(f->access.waker.arg);
 }
 
-/* A failure is in task.err. */
+/* Runs a blocking task in a thread. Errors are stored in `f->task.err`. */
 static void start_task(struct dc_files_fill *f,
                        int (*run)(struct staging *s, struct dc_err *err))
 {
@@ -139,7 +153,7 @@ static int accept_layer(struct staging *s, struct dc_err *err)
                                 err);
 }
 
-/* Of this run. */
+/* Returns the totals for the current run. */
 static struct download_counts get_counts(const struct dc_files_fill *f)
 {
     struct download_counts now = {.waits = ""};
@@ -158,7 +172,7 @@ static struct download_counts get_counts(const struct dc_files_fill *f)
     return now;
 }
 
-/* The download, which has stopped, or the unpacking. Their counts stay. */
+/* Closes the stopped download or the unpacker, and keeps its counters. */
 static void close_transfer(struct dc_files_fill *f)
 {
     const struct download_counts now = get_counts(f);
@@ -203,9 +217,12 @@ static bool is_checkpoint_due(const struct dc_files_fill *f)
             dc_clock_ns() - f->saved_ns >= CHECKPOINT_NS);
 }
 
-/* --- The states; each returns the next, or itself when it has to wait or has failed --- */
+/* --- State handlers. Each returns the next state, or its own state to wait or fail. --- */
 
-/* What an earlier run has left is of use only for the same files with the same owner and modes. */
+/*
+ * Computes the journal's ID. An earlier run can be resumed only for the same files, owner and
+ * modes.
+ */
 static int name_fill(struct dc_files_fill *f, struct dc_err *err)
 {
     const struct file_meta *m = &f->staging.meta;
@@ -241,7 +258,10 @@ static enum files_state list_files(struct dc_files_fill *f, struct dc_err *err)
     return FILES_PREPARE;
 }
 
-/* A connection has some 700 KiB of buffers. */
+/*
+ * Returns the connection limit that fits the memory budget. Each connection needs about 700 KiB
+ * of buffers.
+ */
 static unsigned count_connections(const struct dc_fill_spec *spec)
 {
     const unsigned wanted = dc_width_most(spec->connections);
@@ -270,7 +290,10 @@ static enum files_state await_preparation(struct dc_files_fill *f, struct dc_err
                                                                               : FILES_PREPARE;
 }
 
-/* True: all is written, and no task runs. */
+/*
+ * Advances the download and starts checkpoints. Returns true once everything is written and no
+ * task is running.
+ */
 static bool step_download(struct dc_files_fill *f, struct dc_err *err)
 {
     const enum dc_pull got =
@@ -312,7 +335,10 @@ static enum files_state list_again(struct dc_files_fill *f, struct dc_err *err)
     return FILES_PUBLISH;
 }
 
-/* Only now is it known what the source has. */
+/*
+ * Checks the patterns and starts publishing. The source's files are known only after the last
+ * layer.
+ */
 static enum files_state end_layers(struct dc_files_fill *f, struct dc_err *err)
 {
     const struct merged_layers *l = &f->staging.point.layers;
@@ -351,7 +377,7 @@ static int open_copy(struct dc_files_fill *f, struct dc_err *err)
     return download_open(f->listing.lister, &request, &f->download, err);
 }
 
-/* Of a limit where 0 is none. */
+/* Returns what remains of a limit. Since 0 means unlimited, an exhausted limit gives 1. */
 static uint64_t count_rest(uint64_t most, uint64_t used)
 {
     return most == 0 ? 0 : most > used ? most - used : 1;
@@ -498,7 +524,10 @@ enum dc_pull dc_files_fill_step(struct dc_files_fill *f, struct dc_err *err)
     return got;
 }
 
-/* After a flush that has failed, the next one would report success for the same bytes. */
+/*
+ * Saves or discards the staged files after a failure. Never checkpoints after a failed task,
+ * since a second flush would falsely report success.
+ */
 static void start_tidying(struct dc_files_fill *f, const struct dc_err *why)
 {
     const struct download_counts now =
@@ -516,7 +545,10 @@ static void start_tidying(struct dc_files_fill *f, const struct dc_err *why)
         start_task(f, staging_discard);
 }
 
-/* Whole archives and a copy stay, unless the source is of no use as it is. What is unpacked of the next one only takes room. */
+/*
+ * Cleans up after a failure among the layers. Keeps merged layers and a downloaded archive
+ * unless the source is unusable. A partly unpacked layer cannot be resumed and is removed.
+ */
 static void start_tidying_layers(struct dc_files_fill *f, const struct dc_err *why)
 {
     const bool is_wrong = f->is_refused || why->kind == DC_CORRUPT || why->kind == DC_CHANGED ||
@@ -553,7 +585,7 @@ bool dc_files_fill_abort(struct dc_files_fill *f, const struct dc_err *why)
     return f->state == FILES_ENDED;
 }
 
-/* --- What it reports --- */
+/* --- Progress reports --- */
 
 static void note_unverified(uint64_t n, struct dc_fill_progress *p)
 {
@@ -577,7 +609,7 @@ void dc_files_fill_progress(const struct dc_files_fill *f, struct dc_fill_progre
     p->written = p->resumed + now.written;
     p->durable = p->resumed + f->durable;
     p->files_done += now.files;
-    if (p->files > 0) /* layers may have replaced some */
+    if (p->files > 0) /* Files replaced by later layers were counted more than once. */
         p->files_done = DC_MIN(p->files_done, p->files);
     p->retries = now.retries;
     p->connections = now.connections;
@@ -592,13 +624,13 @@ bool dc_files_fill_is_writing(const struct dc_files_fill *f)
 
 void dc_files_fill_limit(struct dc_files_fill *f, uint64_t bytes_per_s)
 {
-    f->source.bytes_per_s = bytes_per_s; /* each range brings it */
+    f->source.bytes_per_s = bytes_per_s; /* Each new request takes the limit from the spec. */
     dc_http_limit(f->access.http, bytes_per_s);
 }
 
 /* --- Starting and ending --- */
 
-/* "UID:GID", or a UID that is also the GID. */
+/* Parses "UID:GID", or a single number for both. */
 static int parse_owner(const char *text, uid_t *ret_uid, gid_t *ret_gid, struct dc_err *err)
 {
     const char *colon = strchr(text, ':');
@@ -614,7 +646,10 @@ static int parse_owner(const char *text, uid_t *ret_uid, gid_t *ret_gid, struct 
     return 0;
 }
 
-/* Directories are made first, and have to take files and be moved. */
+/*
+ * Validates the owner and modes. Directories need full owner permissions, since they get their
+ * mode before they are filled and moved.
+ */
 static int take_meta(const struct dc_fill_spec *spec, struct file_meta *ret, struct dc_err *err)
 {
     *ret = (struct file_meta){.uid = (uid_t)-1,

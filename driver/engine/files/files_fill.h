@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/files_fill.h - the steps of a fill whose source is a tree of files, and the files of this folder. Each calls only those above it:
+ * files/files_fill.h - fills a directory from a source that is a tree of files. Each file
+ * listed here calls only those above it:
  *
- *   file_list.c  name_conflicts.c                 which files are taken, and whether their names are paths
- *   lister.c                                      pages of lists, and ranges of files, by the http source
- *   list_bucket.c  list_hub.c  list_artifact.c    one lister for each kind of source
- *   listing.c                                     which of them, and the version of what it has found
- *   file_digest.c  s3_checksum.c                  the checksum of a file: as computed, and as S3 keeps it
- *   resume_point.c  page_drop.c  file_writer.c    the journal; the page cache; the threads that write
- *   layer_entries.c  layer_merge.c                what is taken of a layer that is an archive, and how it changes the tree
- *   staging.c                                     the target
- *   download.c  layer_unpack.c                    which connection reads what; one archive, as a stream
- *   name_tree.c  layer_probe.c                    what archives would leave in a target
- *   files_probe.c  files_fill.c                   what fill/ calls
+ *   file_list.c, name_conflicts.c: select files and validate their names
+ *   lister.c: fetches listing pages and file ranges over HTTP
+ *   list_bucket.c, list_hub.c, list_artifact.c, list_web.c: one lister per source kind
+ *   listing.c: selects the lister and checks the source's version
+ *   file_digest.c, s3_checksum.c: compute checksums, and query them from S3
+ *   resume_point.c: the journal
+ *   page_drop.c, file_writer.c: page cache eviction and the writer threads
+ *   layer_entries.c, layer_merge.c: filter a tar layer and apply it to the tree
+ *   staging.c: the staging directory in the target
+ *   download.c, layer_unpack.c: download files, and unpack one layer
+ *   name_tree.c, layer_probe.c: predict the result of unpacking layers
+ *   files_probe.c, files_fill.c: the entry points for fill/
  */
 #pragma once
 #include "decant/fill.h"
@@ -21,23 +23,33 @@
 
 struct dc_files_fill;
 
-/* spec is borrowed until it is closed. */
+/* Starts a directory fill. `spec` must outlive it. */
 int dc_files_fill_open(struct dc_loop *loop, const struct dc_fill_spec *spec,
                        struct dc_waker waker, struct dc_files_fill **ret, struct dc_err *err);
-/* WAIT: call it again when the waker runs, and once a second at least. END: all is durable and at its place. FAIL: abort it. */
+/*
+ * Advances the fill. After DC_PULL_WAIT, call again when the waker runs, and at least once a
+ * second. DC_PULL_END means that all files are durable and in place. After DC_PULL_FAIL, call
+ * dc_files_fill_abort().
+ */
 enum dc_pull dc_files_fill_step(struct dc_files_fill *f, struct dc_err *err);
-/* Keep what another fill can go on with, after a failure for this reason. False: call it again when the waker runs. */
+/*
+ * Cleans up after the error `why`, keeping any progress that can be resumed. Returns false if
+ * it must be called again when the waker runs.
+ */
 bool dc_files_fill_abort(struct dc_files_fill *f, const struct dc_err *why);
 void dc_files_fill_limit(struct dc_files_fill *f, uint64_t bytes_per_s);
 void dc_files_fill_progress(const struct dc_files_fill *f, struct dc_fill_progress *p);
-/* Whether the target has work of it. */
+/* Returns true if I/O to the target is in progress. */
 bool dc_files_fill_is_writing(const struct dc_files_fill *f);
-/* After END, or once it is aborted. NULL is allowed. */
+/* Call after DC_PULL_END or a completed abort. Accepts NULL. */
 void dc_files_fill_close(struct dc_files_fill *f);
 
-/* Owner and modes, as dc_files_fill_open() checks them: DC_BAD_INPUT. */
+/*
+ * Validates the owner and modes in `spec`, as dc_files_fill_open() does. Fails with
+ * DC_BAD_INPUT.
+ */
 int dc_files_check_meta(const struct dc_fill_spec *spec, struct dc_err *err);
-/* Give an open directory that owner and mode, as far as spec has them. */
+/* Applies the owner and directory mode in `spec`, where set, to an open directory. */
 int dc_files_give_directory(const struct dc_fill_spec *spec, int dir, struct dc_err *err);
 
 /* Apply the patterns, owner and modes in spec to an archive. *options borrows from spec. */

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/files_probe.c - lists a source, then reads a byte of it, and its archives. Names that conflict are found here only if the list fits into memory. */
+/*
+ * files/files_probe.c - lists a source, checks read access and scans its archives. Name
+ * conflicts are detected only if the list fits in memory.
+ */
 #include "files/files_probe.h"
 
 #include <stdio.h>
@@ -17,9 +20,10 @@ struct dc_files_probe {
     struct listing listing;
     struct dc_source_info info;
     bool proves_access, is_listed;
-    struct dc_err range_err;    /* why the range request has failed; a plain GET follows it */
-    struct dc_source *file;     /* that is read to prove access; NULL: none, or not any more */
-    struct layer_probe *layers; /* NULL: they are not read, or not yet */
+    /* Error from the range request, after which a plain GET is tried. */
+    struct dc_err range_err;
+    struct dc_source *file;     /* The request that checks read access, or NULL. */
+    struct layer_probe *layers; /* NULL unless the layers are being scanned. */
 };
 
 static void close_file(struct dc_files_probe *p)
@@ -55,7 +59,7 @@ int dc_files_probe_open(struct dc_loop *loop, const struct dc_source_spec *spec,
     if (dc_source_copy_make(spec, &p->spec, err) != 0 ||
         listing_connect(loop, &p->spec.spec, waker, &p->access, err) != 0)
         return -1;
-    p->access.first_tries = 1; /* that the server cannot be reached is an answer too */
+    p->access.first_tries = 1; /* Report an unreachable server quickly. */
     if (listing_open(&p->listing, &p->access, -1, err) != 0)
         return -1;
     *ret = dc_steal(p);
@@ -90,7 +94,7 @@ static enum dc_pull list_source(struct dc_files_probe *p, struct dc_err *err)
     return DC_PULL_END;
 }
 
-/* The largest: a gated model shows its README to everybody. */
+/* Checks read access with the largest file, since even a gated model has a public README. */
 static enum dc_pull prove_access(struct dc_files_probe *p, struct dc_err *err)
 {
     struct dc_source_options options = p->listing.lister->access.options;

@@ -1,24 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/files_probe.h - how many files a source has, how large they are, and which version that is. */
+/* files/files_probe.h - determines the file count, total size and version of a source. */
 #pragma once
 #include "decant/loop.h"
 #include "decant/source.h"
 #include "decant/stage.h"
 
-/* For dc_source_spec.probe_bytes, where somebody needs the figures. */
+/* Value for `dc_source_spec.probe_bytes` when the unpacked size of layers is needed. */
 #define DC_FILES_PROBE_BYTES (UINT64_C(4) << 30)
 
 struct dc_files_probe;
 
-/* spec is copied. */
+/* Starts a probe. `spec` is copied. */
 int dc_files_probe_open(struct dc_loop *loop, const struct dc_source_spec *spec,
                         struct dc_waker waker, struct dc_files_probe **ret, struct dc_err *err);
 /*
- * Before the first step: it also reads a byte of the largest file, as a login may be allowed to list what it cannot read. In a
- * registry, one permission covers the manifest and the layers.
+ * Makes the probe also read one byte of the largest file, since credentials may allow listing
+ * but not reading. Archive layers need no such check, because one permission covers them and
+ * the manifest. Call before the first step.
  */
 void dc_files_probe_prove_access(struct dc_files_probe *p);
-/* WAIT: the waker runs when there is more to do. END: *ret is set. FAIL. */
+/*
+ * Advances the probe, and sets `*ret` on DC_PULL_END. After DC_PULL_WAIT, call again when the
+ * waker runs.
+ */
 enum dc_pull dc_files_probe_step(struct dc_files_probe *p, struct dc_source_info *ret,
                                  struct dc_err *err);
-void dc_files_probe_close(struct dc_files_probe *p); /* NULL is allowed */
+void dc_files_probe_close(struct dc_files_probe *p); /* Accepts NULL. */

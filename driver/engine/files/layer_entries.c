@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/layer_entries.c - sorts the entries of a layer into two lists. */
+/* files/layer_entries.c - sorts a layer's entries into those to extract and those to delete. */
 #include "files/layer_entries.h"
 
 #include <stdio.h>

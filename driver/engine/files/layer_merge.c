@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/layer_merge.c - delete -> clear the way of each entry -> move the files. */
+/*
+ * files/layer_merge.c - applies deletions, clears conflicting entries, then moves a layer's
+ * files.
+ */
 #include "files/layer_merge.h"
 
 #include <errno.h>
@@ -64,7 +67,7 @@ static int set_aside(void *arg, const char *name, struct dc_err *err)
     char number[24], show[ENTRY_PATH_SHOW];
     struct stat st;
 
-    do /* an earlier run may have used some */
+    do /* Skip names used by an earlier run. */
         (void)snprintf(number, sizeof number, "%" PRIu64, d->merge->number++);
     while (fstatat(d->merge->aside, number, &st, AT_SYMLINK_NOFOLLOW) == 0);
     if (errno != ENOENT || renameat(d->fd, name, d->merge->aside, number) != 0)
@@ -73,7 +76,10 @@ static int set_aside(void *arg, const char *name, struct dc_err *err)
     return tree_flush_directory(d->merge->to, d->fd, err);
 }
 
-/* Remove name in dir, if it is there, for the entry at path. A directory stays for a directory. */
+/*
+ * Moves `name` in `dir` aside, if it exists, to make way for `path`. A directory is kept if the
+ * new entry is one too.
+ */
 static int remove_name(struct layer_merge *m, int dir, const char *name, const char *path,
                        bool for_directory, struct dc_err *err)
 {
@@ -100,7 +106,10 @@ int layer_merge_delete(struct layer_merge *m, const struct file_entry *e, struct
     size_t len = 0;
     const char *name = entry_path_last(e->path, &len);
 
-    /* Where the tree has no such directory, the layer has: it replaces a file or link of that name. */
+    /*
+     * If a parent is not a directory in the tree, the layer's directory replaces the file or
+     * link of that name.
+     */
     (void)snprintf(parent, sizeof parent, "%s", e->path);
     for (parent[len] = '\0'; tree_open_dir(m->to, parent, &dir, err) != 0; parent[len] = '\0') {
         if (err->kind != DC_BAD_INPUT || len == 0)
@@ -136,8 +145,8 @@ int layer_merge_clear_way(struct layer_merge *m, const char *path, bool for_dire
 struct moved_dir {
     int fd;
     struct tree *to;
-    char *path; /* PATH_MAX bytes, for all levels */
-    size_t len; /* of its own path there */
+    char *path; /* Buffer of PATH_MAX bytes, shared by all recursion levels. */
+    size_t len; /* Length of this directory's path in the buffer. */
 };
 
 static int move_name(void *arg, const char *name, struct dc_err *err);
@@ -152,7 +161,7 @@ static int move_directory(int dir, const char *name, struct moved_dir d, struct 
     d.len = strlen(d.path);
     if (dc_dir_each(fd, move_name, &d, err) != 0)
         return -1;
-    if (unlinkat(dir, name, AT_REMOVEDIR) != 0) /* which proves that none was missed */
+    if (unlinkat(dir, name, AT_REMOVEDIR) != 0) /* Fails if any file was missed. */
         return dc_fail(err, DC_DEVICE, errno, "move all files out of their layer");
     return 0;
 }
@@ -187,6 +196,6 @@ int layer_merge_move(int dir, const char *name, struct tree *to, struct dc_err *
     struct stat st;
 
     if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 && errno == ENOENT)
-        return 0; /* an earlier run has come that far */
+        return 0; /* An earlier run has already moved everything. */
     return move_directory(dir, name, (struct moved_dir){.to = to, .path = path}, err);
 }

@@ -1,35 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/layer_merge.h - changes the tree of the lower layers by the entries of one more. Blocks.
+ * files/layer_merge.h - applies an unpacked layer to the tree of the lower layers. All calls
+ * block.
  *
- * First all that the layer deletes or replaces is set aside, then its files are moved. Both can be done again after a kill, and
- * neither deletes a file: so counting them still tells whether somebody else has.
+ * Everything that the layer deletes or replaces is first moved aside, and then its files are
+ * moved in. Both steps can be repeated after a crash. Neither deletes a file, so counting the
+ * files still detects outside deletions.
  *
- * As in a container, a link of a lower layer is never followed: a directory of its name replaces it.
+ * As in a container, a symlink in a lower layer is never followed. A directory with the same
+ * name replaces it.
  */
 #pragma once
 #include "archive/confined_tree.h"
 #include "files/file_list.h"
 
 struct tree_size {
-    uint64_t files; /* all that is no directory */
-    uint64_t bytes; /* of regular files, for each of their names */
+    uint64_t files; /* Entries other than directories. */
+    uint64_t bytes; /* Size of regular files, counted once per hard link. */
 };
 
-/* Add what has this name in dir, if anything has, with all that is below it. */
+/* Recursively adds the entry `name` in `dir` to `*sum`. A missing entry is ignored. */
 int tree_size_add(int dir, const char *name, struct tree_size *sum, struct dc_err *err);
 
 struct layer_merge {
     struct tree *to;
-    bool replaces; /* else a name that `to` has already is DC_BAD_INPUT, but for directories */
-    int aside;     /* the directory for what leaves `to`, where each has a number as its name */
-    uint64_t number; /* the next one to try; begins as 0 */
+    /*
+     * Allow replacing entries. Otherwise only directories may exist already, and conflicts give
+     * DC_BAD_INPUT.
+     */
+    bool replaces;
+    int aside;       /* Directory that receives removed entries, under numeric names. */
+    uint64_t number; /* Next name to try in `aside`. Initialize to 0. */
 };
 
-/* An entry of layer_entries.deleted. They come before all other calls. */
+/* Applies an entry of `layer_entries.deleted`. All deletions must precede the other calls. */
 int layer_merge_delete(struct layer_merge *m, const struct file_entry *e, struct dc_err *err);
-/* A directory, or something else, is to be at path. Its parent is there. */
+/*
+ * Moves aside anything that conflicts with a new entry at `path`. The parent directory must
+ * exist.
+ */
 int layer_merge_clear_way(struct layer_merge *m, const char *path, bool for_directory,
                           struct dc_err *err);
-/* Move all files and links below the directory `name` of dir, and remove that. Their ways are clear, and their directories made. */
+/*
+ * Moves all files and links from the directory `name` in `dir` to the tree, then removes that
+ * directory. Conflicts must be cleared and the destination directories created first.
+ */
 int layer_merge_move(int dir, const char *name, struct tree *to, struct dc_err *err);

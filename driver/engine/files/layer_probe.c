@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/layer_probe.c - the files of the list -> for each archive: read, delete, merge -> check the patterns. */
+/*
+ * files/layer_probe.c - merges the listed files and each archive in memory, then checks the
+ * patterns.
+ */
 #include "files/layer_probe.h"
 
 #include <sys/stat.h>
@@ -9,23 +12,23 @@
 #include "files/name_tree.h"
 #include "net/loop.h"
 
-/* The controller waits for an hour, for up to 8 folders. */
+/* The controller allows an hour for probing up to 8 directories. */
 #define DEADLINE_MS  120000u
-#define MEMORY_BYTES (48 * DC_MIB) /* of which the decoder gets half */
+#define MEMORY_BYTES (48 * DC_MIB) /* The decoder gets half of this. */
 
 struct layer_probe {
     struct lister *lister;
     struct dc_loop_timer deadline;
     bool is_late;
-    size_t at; /* the archive that is read */
+    size_t at; /* Index of the current archive. */
     uint64_t room;
-    struct file_list all;        /* for its counts: a copy of the lister's that owns nothing */
-    struct layer_unpack *unpack; /* NULL: none runs */
+    struct file_list all;        /* Shallow copy of the lister's list, used for its counters. */
+    struct layer_unpack *unpack; /* NULL unless an archive is being read. */
 
-    /* Its thread's, while it runs. */
+    /* Owned by the unpacking thread while it runs. */
     struct layer_entries entries;
     struct name_tree names;
-    bool is_refused; /* for an entry */
+    bool is_refused; /* A layer contains an unsupported entry. */
 };
 
 static int count_entry(void *arg, struct dc_layer_entry *e, struct dc_err *err)
@@ -75,7 +78,10 @@ static int open_layer(struct layer_probe *p, struct dc_err *err)
     return layer_unpack_open(&request, &p->unpack, err);
 }
 
-/* A target is fullest here: with the copy of the layer, its files, and all that they replace. */
+/*
+ * Merges a layer and updates the peak space needed. At this point, a real target holds the
+ * archive, its files and everything that they replace.
+ */
 static int merge_layer(struct layer_probe *p, struct dc_err *err)
 {
     const uint64_t served = p->all.archives[p->at++].bytes;
@@ -113,7 +119,10 @@ static enum dc_pull read_layers(struct layer_probe *p, struct dc_err *err)
     return DC_PULL_END;
 }
 
-/* Each try reads the layers again: so the only failure to retry is a lack of memory. */
+/*
+ * A retry would download all layers again, so the only retryable error reported is a lack of
+ * memory.
+ */
 enum dc_pull layer_probe_step(struct layer_probe *p, struct dc_source_info *info,
                               struct dc_err *err)
 {

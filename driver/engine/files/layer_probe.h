@@ -1,20 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/layer_probe.h - reads the archives of a list as a fill does, and counts their files in place of writing them.
+ * files/layer_probe.h - reads a source's archives as a fill would, but counts the files instead
+ * of writing them.
  *
- * It takes 2 minutes at most, and about 50 MiB: 24 for the decoder, 16 for names, 4 for each of two lists, 2 for buffers.
+ * The scan is limited to 2 minutes and about 50 MiB: 24 for the decoder, 16 for names, 4 for
+ * each of two lists and 2 for buffers.
  */
 #pragma once
 #include "files/lister.h"
 
 struct layer_probe;
 
-/* lister has ended, its list is in memory, and it is borrowed. */
+/* Starts the scan. `lister` is borrowed, and its list must be complete and in memory. */
 int layer_probe_open(struct lister *lister, struct layer_probe **ret, struct dc_err *err);
 /*
- * WAIT: the lister's waker runs when there is more to do. END: files, virtual_bytes and room_bytes of *info are set; they stay as they
- * are if a limit was reached, or a layer cannot be read. FAIL: each fill would refuse the names or the patterns.
+ * Advances the scan. After DC_PULL_WAIT, call again when the lister's waker runs. On
+ * DC_PULL_END, `files`, `virtual_bytes` and `room_bytes` in `*info` are set, unless a limit was
+ * reached or a layer was unreadable. Fails if a fill would reject the entries or patterns, or
+ * if out of memory.
  */
 enum dc_pull layer_probe_step(struct layer_probe *p, struct dc_source_info *info,
                               struct dc_err *err);
-void layer_probe_close(struct layer_probe *p); /* NULL is allowed */
+void layer_probe_close(struct layer_probe *p); /* Accepts NULL. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/layer_unpack.c - http source, or the copy -> registry layer -> archive sink */
+/* files/layer_unpack.c - feeds a downloaded or local layer to the archive sink. */
 #include "files/layer_unpack.h"
 
 #include <errno.h>
@@ -12,17 +12,17 @@
 #include "source/registry_layer.h"
 
 #define DECODER_BYTES (24 * DC_MIB)
-#define HISTORY_BYTES \
-    (136 * DC_MIB) /* for zstd --long, as fill/pipeline.h allows it for a disk */
+/* Allows zstd --long, with the same limit as for disks in fill/pipeline.h. */
+#define HISTORY_BYTES (136 * DC_MIB)
 
 struct layer_unpack {
     struct layer_request request;
     struct registry_layer layer;
-    int copy; /* -1: none */
+    int copy; /* Descriptor of the local copy, or -1. */
     struct dc_sink *sink;
-    struct dc_loop_fd watch; /* of the sink */
-    bool has_ended;          /* the layer */
-    struct dc_err err;       /* of the sink */
+    struct dc_loop_fd watch; /* Watches the sink for completions. */
+    bool has_ended;          /* The whole layer has been read. */
+    struct dc_err err;       /* Error from the sink. */
 };
 
 static void on_sink_ready(struct dc_loop_fd *watch, uint32_t events)
@@ -37,7 +37,7 @@ static void on_sink_ready(struct dc_loop_fd *watch, uint32_t events)
     waker.wake(waker.arg);
 }
 
-/* Until the sink has no buffer, so that others on the loop have their turn. */
+/* Feeds the sink until it runs out of buffers, which lets other work on the event loop run. */
 static int feed_sink(struct layer_unpack *u, struct dc_err *err)
 {
     struct dc_span span = {0};

@@ -1,30 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/layer_unpack.h - reads one layer that is an archive into the folder STAGING_LAYER.
+ * files/layer_unpack.h - unpacks one tar layer into the directory STAGING_LAYER.
  *
- * It is a stream from one connection, or from the file STAGING_COPY. What is cut short is read again from its start.
+ * The layer is streamed from one connection or from the file STAGING_COPY. An interrupted run
+ * unpacks it from the start again.
  */
 #pragma once
 #include "files/download.h"
 
-/* All is borrowed until it is closed. */
+/* All pointers and descriptors must outlive the unpacker. */
 struct layer_request {
     struct lister *lister;
     const struct dc_oci_blob *blob;
-    struct layer_entries *entries; /* another thread's meanwhile */
+    struct layer_entries *entries; /* Used by the unpacking thread until it ends. */
     int (*choose)(void *entries, struct dc_layer_entry *e, struct dc_err *err);
-    int dir;               /* that has the folder, which is empty; -1: nothing is written */
-    bool has_copy;         /* in dir */
-    uint64_t memory_bytes; /* as in struct dc_fill_spec */
-    uint64_t max_bytes;    /* of its files; 0: no limit */
-    uint64_t room_bytes;   /* as in struct dc_archive_options */
+    int dir;       /* Contains the empty STAGING_LAYER directory. If -1, nothing is written. */
+    bool has_copy; /* Read from STAGING_COPY in `dir`. */
+    uint64_t memory_bytes; /* Memory limit, as in `dc_fill_spec`. */
+    uint64_t max_bytes;    /* Limit on the unpacked size, or 0 for none. */
+    uint64_t room_bytes;   /* Space available, as in `dc_archive_options`. */
 };
 
 struct layer_unpack;
 
 int layer_unpack_open(const struct layer_request *request, struct layer_unpack **ret,
                       struct dc_err *err);
-/* WAIT: the lister's waker runs when there is more to do. END: all is flushed, and the layer had its digest. FAIL. */
+/*
+ * Continues unpacking. Returns DC_PULL_END once the files are flushed and the digest is
+ * verified. After DC_PULL_WAIT, call again when the lister's waker runs.
+ */
 enum dc_pull layer_unpack_step(struct layer_unpack *u, struct dc_err *err);
 struct download_counts layer_unpack_get_counts(const struct layer_unpack *u);
-void layer_unpack_close(struct layer_unpack *u); /* NULL is allowed */
+void layer_unpack_close(struct layer_unpack *u); /* Accepts NULL. */

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/list_artifact.c - the files of an OCI artifact, or the layers of a container image.
+ * files/list_artifact.c - lists the files of an OCI artifact, or the layers of a container
+ * image.
  *
- * ORAS has the path in org.opencontainers.image.title, and calls the layer a tar although it is
- * the file itself; a folder is a real tar, with io.deis.oras.content.unpack. ModelPack, KitOps
- * and Docker have the path in org.cncf.model.filepath, and media types that tell the truth.
- * Their tars have whole paths, for which the annotation only says what they are about.
+ * ORAS stores the path in org.opencontainers.image.title, and labels a plain file as a tar. A
+ * directory is a real tar, marked with io.deis.oras.content.unpack. ModelPack, KitOps and
+ * Docker store the path in org.cncf.model.filepath and use accurate media types. Their tars
+ * contain full paths, so the annotation is only descriptive.
  *
- * The pages of this lister are the first and the last bytes of each plain tar, which tell whether it is a files/single_file.h.
+ * Instead of listing pages, this lister fetches the start and end of each uncompressed tar, to
+ * see whether it holds a single file (files/single_file.h).
  */
 #include <stdio.h>
 #include <string.h>
@@ -22,7 +24,10 @@
 
 #define VENDOR    "application/vnd."
 #define OCI_LAYER VENDOR "oci.image.layer.v1.tar"
-/* Each costs two requests, and its head stays in memory. Further ones are unpacked. */
+/*
+ * Limit on tars checked for a single file. Each costs two requests and keeps its header in
+ * memory. Further ones are unpacked normally.
+ */
 #define TARS_MAX 1024
 
 struct plain_tar {
@@ -34,11 +39,12 @@ struct artifact_lister {
     struct lister l;
     struct dc_reference image;
     struct dc_registry_client *client;
-    json_t *manifest;         /* while its config is asked for */
-    bool checks_platform;     /* no index has said for which platform the image is */
-    struct plain_tar *tars;   /* NULL, or TARS_MAX. The version of a file is its number here */
-    size_t n_tars, at;        /* at: the one that is looked at */
-    struct single_file found; /* in it, once it has a frame */
+    json_t *manifest;     /* Kept while the config is fetched. */
+    bool checks_platform; /* No index has selected the platform, so check it in the config. */
+    /* NULL, or TARS_MAX entries. A listed file's `version` is its index here. */
+    struct plain_tar *tars;
+    size_t n_tars, at;        /* Number of tars, and index of the one being inspected. */
+    struct single_file found; /* The file found in the current tar. */
 };
 
 static struct artifact_lister *artifact_of(struct lister *l)
@@ -107,8 +113,9 @@ static bool has_image_config(const json_t *manifest)
 }
 
 /*
- * Tools that push files may add the config of an image, and tools that add layers to an image
- * may name them. Only the config of a real image lists its layers. config NULL: not read.
+ * Returns true for a real container image. Tools that push files may add an image config, and
+ * image layers may have names, but only a real image's config lists its layers. `config` is
+ * NULL if it was not fetched.
  */
 static bool is_image(const json_t *manifest, const json_t *config)
 {
@@ -175,14 +182,20 @@ static int take_part(struct lister *l, char *page, struct dc_err *err)
     return 0;
 }
 
-/* The manifest was allowed: the login has run out, and another try gets a new one. */
+/*
+ * Makes a 401 retryable. The manifest was readable, so the token has expired and a retry will
+ * get a new one.
+ */
 static void explain_layer(struct dc_err *err)
 {
     if (dc_err_http_status(err) == 401)
         err->kind = DC_REMOTE;
 }
 
-/* A registry that serves no ranges still serves archives. */
+/*
+ * Handles a failure to inspect a tar. If range requests fail, lists the remaining tars as
+ * ordinary archives.
+ */
 static void explain_part(struct lister *l, struct dc_err *err)
 {
     struct artifact_lister *a = artifact_of(l);
@@ -308,7 +321,7 @@ static int take_manifest(struct artifact_lister *a, const json_t *document, cons
     if (kind == DC_OCI_INDEX)
         return take_index(a, document, err);
     a->checks_platform = a->image.platform[0] && a->l.pages == 1;
-    /* The config that is only there because a manifest needs one is empty, or "{}". */
+    /* A placeholder config is empty or "{}". */
     if (!has_image_config(document) || !dc_oci_digest_valid(config) ||
         dc_json_int(document, "config.size") <= 2 ||
         (has_unnamed_layer(document) && !a->checks_platform))
@@ -325,7 +338,7 @@ static void on_manifest(void *arg, const json_t *document, const char *digest,
 
     a->l.err = *err;
     if (err->kind == DC_NOT_FOUND && a->l.access.version)
-        a->l.err.kind = DC_CHANGED; /* what the tag stood for is gone */
+        a->l.err.kind = DC_CHANGED; /* The expected digest is gone. */
     if (err->kind == DC_OK && a->manifest)
         (void)take_layers(a, a->manifest, document, &a->l.err);
     else if (err->kind == DC_OK)

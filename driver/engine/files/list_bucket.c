@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/list_bucket.c - the objects below a folder of a bucket.
+ * files/list_bucket.c - lists the objects under a prefix in a bucket.
  *
- * An S3 object is read with the listed ETag as If-Match. That ETag is its MD5 if it was
- * uploaded in one part, and is not encrypted with a key of KMS or of the customer; for other
- * checksums see files/s3_checksum.h. Google's objects are read by their generation.
+ * An S3 object is read with its listed ETag in If-Match. The ETag is its MD5 if it was uploaded
+ * in one part and is not encrypted with a KMS or customer key. For other checksums, see
+ * files/s3_checksum.h. Google Cloud Storage objects are read by generation.
  */
 #include <stdbool.h>
 #include <stdio.h>
@@ -26,9 +26,12 @@
 #include "store/object.h"
 #include "store/store.h"
 
-/* Google's console has written "placeholder" into the object that stands for a folder. */
+/*
+ * Directory markers may have content, since Google's console used to write "placeholder" into
+ * them.
+ */
 #define MARKER_BYTES_MAX 64
-/* Objects that may wait to see whether the first of them is a folder's marker. */
+/* Maximum objects held back while deciding whether the first is a directory marker. */
 #define WAITING_MAX 5000
 
 struct bucket_lister {
@@ -37,7 +40,7 @@ struct bucket_lister {
     struct dc_store *store;
     struct dc_store_call page;
     bool is_asked;
-    struct dc_object *waiting; /* listed, and not in the list of files yet */
+    struct dc_object *waiting; /* Listed objects not yet added to the file list. */
     size_t n_waiting;
 };
 
@@ -66,7 +69,10 @@ static void explain_object(struct dc_err *err)
     (void)dc_fail(err, DC_CHANGED, 0, "it was deleted or replaced after the folder was listed");
 }
 
-/* The unpacked size is not listed, and the checksum is of the packed bytes. */
+/*
+ * Rejects an object stored with gzip encoding, unless it is named as a gzip file. Its listed
+ * size and checksum describe only the compressed bytes.
+ */
 static int refuse_transcoded(const char *path, struct dc_err *err)
 {
     char show[ENTRY_PATH_SHOW];
@@ -91,7 +97,10 @@ static int check_object_head(struct lister *l, const struct file_entry *e,
 
 /* --- The list --- */
 
-/* Some stores list ETags without quotes, and some have none for files that were not uploaded. */
+/*
+ * Builds an object's version string. Some stores list ETags without quotes, and some have none
+ * for files that were not uploaded through their API.
+ */
 static void name_version(const struct dc_object *o, char ret[FILE_VERSION_SIZE])
 {
     const char *tag = o->etag + (o->etag[0] == '"');
@@ -129,7 +138,10 @@ static int add_object(struct file_list *list, const struct dc_object *o, struct 
 
 enum verdict { IS_FILE, IS_MARKER, IS_UNDECIDED };
 
-/* Some tools mark the folder "a/" with an empty "a". Keys such as "a.txt" sort between them. */
+/*
+ * Decides whether an empty object "a" only marks the directory "a/", as some tools create. Keys
+ * such as "a.txt" sort between the two, so this needs lookahead.
+ */
 static enum verdict judge_object(const struct bucket_lister *b, size_t i)
 {
     const char *name = b->waiting[i].name;

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/list_hub.c - the files of one commit of a model or data set on a Hugging Face hub.
+ * files/list_hub.c - lists one commit of a model or data set on a Hugging Face hub.
  *
- *   /api/models/OWNER/NAME/revision/REVISION     the commit, which is used from then on
- *   /api/models/OWNER/NAME/tree/COMMIT           its files, page by page (Link, RFC 8288)
- *   /OWNER/NAME/resolve/COMMIT/PATH              a file, or a redirect to it
+ *   /api/models/OWNER/NAME/revision/REVISION   resolves the commit used from then on
+ *   /api/models/OWNER/NAME/tree/COMMIT         lists its files, paginated by Link (RFC 8288)
+ *   /OWNER/NAME/resolve/COMMIT/PATH            returns or redirects to a file
  *
- * Large files have the SHA-256 of their content, the others git's ID of the blob. Source: the hub's own client, huggingface_hub 2.8.
+ * Large files are listed with their SHA-256, and others with their git blob ID. Source: the
+ * official client, huggingface_hub 2.8.
  */
 #include <stdio.h>
 #include <string.h>
@@ -25,8 +26,8 @@
 #define USUAL_HUB      "https://huggingface.co"
 #define USUAL_REVISION "main"
 #define URL_MAX        (32 * DC_KIB)
-#define INDEX_MAX      (8 * DC_MIB) /* some 40,000 files; a larger repository gets no index */
-#define FOLDERS_MAX    10000        /* that wait to be listed one by one */
+#define INDEX_MAX      (8 * DC_MIB) /* About 40,000 files. A larger repository gets no index. */
+#define FOLDERS_MAX    10000        /* Maximum directories queued for listing one by one. */
 #define NAME_LETTERS   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
 enum { NAME_SIZE = 97, COMMIT_DIGITS = 40 };
 
@@ -37,10 +38,10 @@ struct hub_lister {
     const char *headers[2];
     bool is_dataset;
     char owner[NAME_SIZE], name[NAME_SIZE];
-    struct dc_buf index; /* trees/COMMIT.json of the cache */
-    /* Some mirrors ignore "recursive", and list one folder at a time. */
-    json_t *folders; /* that are still to be listed; NULL: the hub has shown that it recurses */
-    char *folder;    /* that is listed; NULL: the top */
+    struct dc_buf index; /* Content of the cache's trees/COMMIT.json. */
+    /* Some mirrors ignore "recursive" and list one directory at a time. */
+    json_t *folders; /* Directories left to list, or NULL if the hub lists recursively. */
+    char *folder;    /* The directory being listed, or NULL for the root. */
 };
 
 static struct hub_lister *hub_of(struct lister *l)
@@ -149,7 +150,7 @@ static void address_file(struct lister *l, const struct file_entry *e, struct fi
     ret->url = dc_buf_steal(&url);
 }
 
-/* --- Answers --- */
+/* --- Responses --- */
 
 static int refuse_page(struct dc_err *err)
 {
@@ -157,7 +158,7 @@ static int refuse_page(struct dc_err *err)
                    "the server's answer is not that of a Hugging Face hub; check the endpoint");
 }
 
-/* In the cache of its clients. NULL: out of memory. */
+/* Builds a path in the Hugging Face cache layout. Returns NULL if out of memory. */
 static char *make_cache_path(const struct hub_lister *h, const char *folder, const char *rest)
 {
     if (strcmp(h->l.access.spec->layout, DC_LAYOUT_HUB_REPOSITORY) == 0)
@@ -165,7 +166,10 @@ static char *make_cache_path(const struct hub_lister *h, const char *folder, con
     return dc_asprintf("%s--%s--%s/%s/%s", kind_of(h), h->owner, h->name, folder, rest);
 }
 
-/* Source: _tree_cache.py of huggingface_hub 1.33, which needs it to load a commit offline. */
+/*
+ * Adds a file to the index that clients need to load a commit offline. See _tree_cache.py in
+ * huggingface_hub 1.33.
+ */
 static int add_to_index(struct hub_lister *h, const json_t *item, json_int_t size,
                         struct dc_err *err)
 {
@@ -253,7 +257,10 @@ static int take_entry(struct hub_lister *h, const json_t *item, struct dc_err *e
     return 0;
 }
 
-/* Git has no empty folders, so one without listed files is asked for by itself. */
+/*
+ * Requests a directory whose files were not listed. Git has no empty directories, so it must
+ * have some.
+ */
 static int ask_next_folder(struct hub_lister *h, struct dc_err *err)
 {
     const size_t last = json_array_size(h->folders) - 1;
@@ -277,7 +284,10 @@ static int add_reference(struct hub_lister *h, const char *name, struct dc_err *
                 : dc_fail(err, DC_NO_MEMORY, 0, "list of files");
 }
 
-/* Programs that name no revision get the one that is there. */
+/*
+ * Adds the cache's refs and index. "main" always points to the downloaded commit, so that
+ * programs that specify no revision find it.
+ */
 static int end_tree(struct hub_lister *h, struct dc_err *err)
 {
     h->l.ended = true;
@@ -289,7 +299,10 @@ static int end_tree(struct hub_lister *h, struct dc_err *err)
     return add_reference(h, USUAL_REVISION, err) == 0 ? end_index(h, err) : -1;
 }
 
-/* Only the query of the link is used: mirrors pass on links to their origin, which is not to get the token. */
+/*
+ * Requests the next page, using only the query from the Link header. Mirrors pass on links to
+ * their origin, which must not receive the token.
+ */
 static int follow_link(struct hub_lister *h, const char *links, struct dc_err *err)
 {
     for (const char *at = strchr(links, '<'); at; at = strchr(at + 1, '<')) {
@@ -332,7 +345,10 @@ static int take_hub_page(struct lister *l, char *page, struct dc_err *err)
 
 /* --- Failures --- */
 
-/* Without a token, a repository that does not exist answers as a private one does. */
+/*
+ * Explains a failed listing request. Without a token, missing and private repositories get the
+ * same response.
+ */
 static void explain_hub_page(struct lister *l, struct dc_err *err)
 {
     struct hub_lister *h = hub_of(l);
@@ -341,7 +357,7 @@ static void explain_hub_page(struct lister *l, struct dc_err *err)
     const char *what = h->is_dataset ? "data set" : "model";
     const bool was_there = l->access.version && status == 404;
 
-    /* Some mirrors know the address of a revision only without "expand". */
+    /* Some mirrors reject the "expand" parameter, so retry without it. */
     if ((status == 400 || status == 404) && !l->version[0] && strchr(l->url, '?')) {
         dc_err_clear(err);
         (void)ask_api(h, "revision", h->revision, "", 0, err);
@@ -410,7 +426,7 @@ static int take_token(struct hub_lister *h, struct dc_err *err)
 int lister_open_hub(const struct lister_access *access, struct file_list *list,
                     struct lister **ret, struct dc_err *err)
 {
-    static const char query[] = "expand=sha"; /* else the answer names every file */
+    static const char query[] = "expand=sha"; /* Without this, the response lists every file. */
     DC_AUTO(lister_close_at)
     struct lister *l = lister_new(sizeof(struct hub_lister), &hub_ops, access, list);
 

@@ -2,8 +2,9 @@
 /*
  * files/list_web.c - a single file on a web server, named after the last part of its URL.
  *
- * The download needs the size, and a way to notice that the file changes. If the response headers
- * do not provide both, listing reads the whole file to measure it and compute its checksum.
+ * The download needs the size, and a way to notice that the file changes. If the response
+ * headers do not provide both, listing reads the whole file to measure it and compute its
+ * checksum.
  */
 #include <stdio.h>
 #include <string.h>
@@ -118,7 +119,10 @@ static const struct lister_ops web_ops = {
     .close = close_web,
 };
 
-/* From malloc; NULL if the URL has no path. */
+/*
+ * Returns the URL's decoded last path component, which the caller frees, or NULL if there is no
+ * path.
+ */
 static char *get_file_name(const char *url)
 {
     const char *host = strstr(url, "://") + strlen("://");

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/lister.c - reads the pages that a lister asks for, and opens the files that it has listed. */
+/*
+ * files/lister.c - reads the pages that a lister asks for, and opens the files that it has
+ * listed.
+ */
 #include "files/lister.h"
 
 #include <string.h>
@@ -7,9 +10,12 @@
 #include "base/num.h"
 #include "net/http.h"
 
-/* A page has 1,000 names. As JSON it takes up to twenty times as much once it is parsed. */
+/*
+ * A page typically lists 1,000 names. Parsing its JSON takes up to twenty times its size in
+ * memory.
+ */
 #define PAGE_MAX (2 * DC_MIB)
-/* A list that goes on and on comes to an end. */
+/* Guards against an endless listing. */
 #define PAGES_MAX 1000000u
 
 struct lister *lister_new(size_t size, const struct lister_ops *ops,
@@ -178,7 +184,10 @@ int lister_open_file(struct lister *l, const struct file_entry *e,
     options->window_at += frame ? frame->head_len : 0;
     if (dc_source_http_open(l->access.loop, &a.spec, options, l->access.waker, ret, err) != 0)
         return -1;
-    /* Servers behind a redirect have ETags of their own; the digest says whether it is the file. */
+    /*
+     * Redirect targets may have different ETags, which is safe if the file's checksum is
+     * verified.
+     */
     (*ret)->other_tag =
         lister_verifies_version(l) ? DC_OTHER_TAG_CHECKED : DC_OTHER_TAG_REFUSED;
     return 0;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/lister.h - what is particular to a kind of source: which files it has, and where each of them is read.
+ * files/lister.h - the interface through which each kind of source lists and locates its files.
  *
- * Pages of lists and the files themselves are read by the http source, with its logins, redirects and retries.
+ * Listing pages and files are both read through the HTTP source, which handles authentication,
+ * redirects and retries.
  */
 #pragma once
 #include "files/file_list.h"
@@ -10,80 +11,101 @@
 #include "registry/reference.h"
 #include "source/source.h"
 
-/* All is borrowed for the life of a lister. */
+/* All pointers must outlive the lister. */
 struct lister_access {
     struct dc_loop *loop;
     struct dc_http *http;
     struct dc_waker waker;
     const struct dc_source_spec *spec;
     struct dc_source_options options;
-    const char
-        *version; /* to take, if the source has versions; NULL: the one that the url names */
-    const char *checksum; /* that a single file on a web server must have; NULL: any */
-    unsigned first_tries; /* of the first request, in place of options.max_tries */
+    /* Required version of the source, or NULL for whatever the URL refers to. */
+    const char *version;
+    const char *checksum; /* Required checksum of a single file on a web server, or NULL. */
+    unsigned first_tries; /* Replaces `options.max_tries` for the first request. */
 };
 
-/* How one file is asked for. */
+/* The request for one file. */
 struct file_address {
-    struct dc_source_spec spec;          /* begins as that of the source */
-    char *url;                           /* from malloc */
-    const char *validator;               /* NULL: none */
-    struct dc_registry_client *registry; /* supplies the credentials; NULL: spec does */
+    struct dc_source_spec spec; /* Initialized from the source's spec. */
+    char *url;                  /* Allocated by the lister and freed by the caller. */
+    const char *validator;      /* Required version, or NULL. */
+    /* Supplies the credentials. If NULL, those in `spec` are used. */
+    struct dc_registry_client *registry;
 };
 
-/* A range of what the source serves. */
+/* A byte range of a file or layer. */
 struct file_part {
     struct file_entry of;
-    uint64_t at, bytes; /* 0 bytes: none */
+    uint64_t at, bytes; /* Unused if `bytes` is 0. */
 };
 
 struct lister;
 
 struct lister_ops {
-    /* Bytes of one request. What arrives out of order is read back for its digest: from memory if ranges are short. */
+    /*
+     * Maximum size of a range request. Out-of-order data is read back for hashing, and short
+     * ranges keep it in the page cache.
+     */
     uint64_t range_most;
-    /* NULL, or lists without the pages of lister.c; it sets `ended` or `err` in the end. */
+    /*
+     * Optional. Does the listing itself instead of through `take_page`, and eventually sets
+     * `ended` or `err`.
+     */
     void (*step)(struct lister *l);
-    /* Take a whole page, which may be changed, and ask for the next one or set `ended`. */
+    /*
+     * Processes a complete page, which it may modify, then requests the next one or sets
+     * `ended`.
+     */
     int (*take_page)(struct lister *l, char *page, struct dc_err *err);
-    /* A page has not come, or was not taken: say better why, or clear *err and ask for another. */
+    /*
+     * Called if fetching or processing a page fails. May improve `*err`, or clear it and
+     * request another page.
+     */
     void (*explain_page)(struct lister *l, struct dc_err *err);
-    /* Set ret->url, and what else differs. */
+    /* Sets `ret->url` and any other request details for a file. */
     void (*address)(struct lister *l, const struct file_entry *e, struct file_address *ret);
-    /* What is served around a file; NULL: nothing. It lasts as long as the lister. NULL: there never is. */
+    /*
+     * Optional. Returns the tar framing around a file, valid for the lister's lifetime, or
+     * NULL.
+     */
     const struct file_frame *(*find_frame)(struct lister *l, const struct file_entry *e);
-    /* NULL, or refuses a file for the head of an answer. */
+    /* Optional. May reject a file based on its response headers. */
     int (*check_head)(struct lister *l, const struct file_entry *e,
                       const struct dc_http_head *head, struct dc_err *err);
-    /* A file has not come: say better why. */
+    /* Adjusts the error from a failed file download. */
     void (*explain_file)(struct dc_err *err);
-    void (*close)(struct lister *l); /* what it has beside the struct */
+    /* Frees the lister's resources, but not the struct itself. */
+    void (*close)(struct lister *l);
 };
 
-/* First member of each lister's own struct, which is from malloc. */
+/* The first member of each lister's heap-allocated struct. */
 struct lister {
     const struct lister_ops *ops;
     struct lister_access access;
     struct file_list *list;
     bool ended;
-    struct dc_err err;           /* of what is no page: why it has failed */
-    char version[DC_OCI_DIGEST]; /* Of all files together, or "" if each has its own. */
+    struct dc_err err; /* Error from an operation other than a page request. */
+    /* Version of the whole source, or "" if each file has its own. */
+    char version[DC_OCI_DIGEST];
     bool lacks_digests; /* There is a version, but the files cannot be verified against it. */
-    const char *const *headers; /* for pages and files */
-    const char *waits;          /* what step() waits for */
-    const char *index;          /* the content of the list's FILE_INDEX */
+    const char *const *headers; /* Sent with page and file requests. */
+    const char *waits;          /* Why `ops->step` is waiting, or "". */
+    const char *index;          /* Content of the list's FILE_INDEX entry. */
 
-    char *url;              /* of the page that is wanted; NULL: none */
-    bool failed_at_range;   /* the last page, as in struct dc_source */
-    struct file_part part;  /* that is wanted as a page, in place of url */
-    struct dc_source *page; /* that is being read; NULL: none */
+    char *url;              /* URL of the page to fetch, or NULL. */
+    bool failed_at_range;   /* The last page failed on a range request. */
+    struct file_part part;  /* A file range to fetch as the page, instead of `url`. */
+    struct dc_source *page; /* The page request in progress, or NULL. */
     struct dc_buf text;
-    bool has_page; /* all of the last one has come */
-    char *link;    /* its header Link; NULL: none */
+    bool has_page; /* The last page was received completely. */
+    char *link;    /* The last page's Link header, or NULL. */
     unsigned pages;
 };
 
-/* DC_BAD_INPUT: the url. They ask for nothing before the first step, but for the registry's. */
+/*
+ * These open a lister, and fail with DC_BAD_INPUT for an invalid URL. Bucket and hub listers
+ * send no request before the first step.
+ */
 int lister_open_bucket(const struct lister_access *access, struct file_list *list,
                        struct lister **ret, struct dc_err *err);
 int lister_open_web(const struct lister_access *access, struct file_list *list,
@@ -93,26 +115,35 @@ int lister_open_hub(const struct lister_access *access, struct file_list *list,
 int lister_open_artifact(const struct lister_access *access, struct file_list *list,
                          struct lister **ret, struct dc_err *err);
 
-/* WAIT: the waker runs when there is more to do. END: all is in the list. FAIL. */
+/*
+ * Continues listing, and returns DC_PULL_END when the list is complete. After DC_PULL_WAIT,
+ * call again when the waker runs.
+ */
 enum dc_pull lister_step(struct lister *l, struct dc_err *err);
-/* As ops->find_frame. */
+/* Returns the tar framing around a file, or NULL if it has none. */
 const struct file_frame *lister_find_frame(struct lister *l, const struct file_entry *e);
-/* options: a copy of those of access, with the window in the file. */
+/*
+ * Starts reading a listed file. `options` is a copy of `l->access.options` with the range to
+ * read, and is modified.
+ */
 int lister_open_file(struct lister *l, const struct file_entry *e,
                      struct dc_source_options *options, struct dc_source **ret,
                      struct dc_err *err);
-void lister_close(struct lister *l); /* NULL is allowed */
+void lister_close(struct lister *l); /* Accepts NULL. */
 
 /* --- For listers --- */
 
-/* For DC_AUTO(). */
+/* Cleanup function for DC_AUTO(). */
 void lister_close_at(struct lister **l);
-/* NULL: out of memory. */
+/* Allocates a lister of `size` bytes. Returns NULL if out of memory. */
 struct lister *lister_new(size_t size, const struct lister_ops *ops,
                           const struct lister_access *access, struct file_list *list);
-/* The next page. Takes url, where NULL is out of memory. DC_REMOTE: it is the last one again. */
+/*
+ * Sets the next page to fetch. Takes ownership of `url`, and treats NULL as a failed
+ * allocation. Fails with DC_REMOTE if the URL repeats or there are too many pages.
+ */
 int lister_ask(struct lister *l, char *url, struct dc_err *err);
-/* Whether text is so many hexadecimal digits in lower case. */
+/* Returns true if `text` consists of exactly `digits` lower-case hexadecimal digits. */
 bool lister_is_hex(const char *text, size_t digits);
 
 /* Whether a file that changes during the download would fail its checksum. */

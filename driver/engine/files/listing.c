@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/listing.c - chooses the lister, and holds what it has found against the version that is expected. */
+/* files/listing.c - selects the lister, and checks the result against the expected version. */
 #include "files/listing.h"
 
 #include <stdio.h>
@@ -11,7 +11,7 @@
 #include "files/file_options.h"
 #include "net/http.h"
 
-/* A hub counts requests for five minutes, and is asked again after one. */
+/* Enough retries, one minute apart, to outlast a hub's five-minute rate limit window. */
 #define TRIES 8
 
 int listing_connect(struct dc_loop *loop, const struct dc_source_spec *spec,

@@ -1,26 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/listing.h - one pass over the list of a source, by the lister that its url needs. */
+/* files/listing.h - lists a source once, with the lister that matches its URL. */
 #pragma once
 #include "files/lister.h"
 
 #define FILES_FORMAT "files"
 
 struct listing {
-    struct lister *lister; /* NULL: not open */
+    struct lister *lister; /* NULL if not open. */
     struct file_list list;
-    /* Once it has ended: */
-    char digest[DC_DIGEST_TEXT];    /* of the entries */
-    char validator[DC_DIGEST_TEXT]; /* the source's version, or "list:HEX" where it has none */
+    /* Set when the listing is complete. */
+    char digest[DC_DIGEST_TEXT];    /* Digest of all entries. */
+    char validator[DC_DIGEST_TEXT]; /* The source's version, or "list:HEX" if it has none. */
 };
 
-/* With connections of its own, which the caller frees also after a failure. spec is borrowed. */
+/*
+ * Initializes `*ret` with a new HTTP client, which the caller must free even after a failure.
+ * `spec` is borrowed.
+ */
 int listing_connect(struct dc_loop *loop, const struct dc_source_spec *spec,
                     struct dc_waker waker, struct lister_access *ret, struct dc_err *err);
-/* l is zeroed, and ends in listing_close() also after a failure. dir: as for file_list_init(). */
+/*
+ * Starts a listing. `l` must be zeroed, and must be closed even after a failure. `dir` is as
+ * for file_list_init().
+ */
 int listing_open(struct listing *l, const struct lister_access *access, int dir,
                  struct dc_err *err);
-/* As lister_step(). DC_CHANGED: it is not access->version. */
+/*
+ * Like lister_step(), but also fails with DC_CHANGED if the source does not have the expected
+ * version.
+ */
 enum dc_pull listing_step(struct listing *l, struct dc_err *err);
-/* What it waits for; "": nothing. */
+/* Returns why the listing is waiting, or "". */
 const char *listing_waits(const struct listing *l);
 void listing_close(struct listing *l);

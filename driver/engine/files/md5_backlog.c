@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/md5_backlog.c - take the four files that are furthest behind -> read a chunk of each -> add them at once. */
+/*
+ * files/md5_backlog.c - hashes one chunk from each of the four files that are furthest behind.
+ */
 #include "files/md5_backlog.h"
 
 #include <errno.h>
@@ -8,9 +10,14 @@
 #include "base/system/files.h"
 #include "base/time/clock.h"
 
-/* Of one file. Beyond it, the page cache may have let go of the bytes before the others have any. */
+/*
+ * Maximum unhashed bytes per file. With more, they might leave the page cache before other
+ * files catch up.
+ */
 #define BACKLOG_MOST (128 * DC_MIB)
-/* After one write. More than it has brought, and few enough that the next one need not wait. */
+/*
+ * Batches hashed after each write: enough to catch up, but not enough to delay the next write.
+ */
 #define BATCHES_AT_ONCE 4
 #define FINISH_WAIT_NS  (4 * DC_NS_PER_MS)
 
@@ -25,9 +32,11 @@ void md5_backlog_done(struct md5_backlog *b)
     dc_monitor_done(&b->monitor);
 }
 
-/* --- With the lock --- */
+/* --- Called with the lock held --- */
 
-/* That a thread could take now. */
+/*
+ * Returns the bytes that a thread could start hashing, or 0 if the file is busy or unreadable.
+ */
 static uint64_t count_waiting(const struct md5_file *f)
 {
     return f->is_taken || f->sys != 0 ? 0 : f->complete - f->summed;
@@ -43,7 +52,7 @@ static bool is_worth_a_batch(const struct md5_backlog *b, const struct md5_file 
            count_waiting(own) > BACKLOG_MOST;
 }
 
-/* NULL: none has anything. */
+/* Returns the file with the most unhashed data, or NULL if none has any. */
 static struct md5_file *find_furthest_behind(const struct md5_backlog *b)
 {
     struct md5_file *best = NULL;
@@ -55,7 +64,7 @@ static struct md5_file *find_furthest_behind(const struct md5_backlog *b)
     return best;
 }
 
-/* Of `first` and three more. Lets go of the lock meanwhile. */
+/* Hashes one chunk of `first` and of up to three other files. Releases the lock meanwhile. */
 static void run_batch(struct md5_backlog *b, struct md5_file *first, struct md5_chunks *chunks)
 {
     struct dc_digest_part parts[DC_MD5_LANES];
@@ -98,7 +107,7 @@ static void remove_file(struct md5_backlog *b, const struct md5_file *f)
         dc_monitor_wait(&b->monitor);
 }
 
-/* --- By the owner of a file --- */
+/* --- Called by a file's writer thread --- */
 
 void md5_backlog_join(struct md5_backlog *b, struct md5_file *f)
 {

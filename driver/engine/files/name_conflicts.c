@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/name_conflicts.c - a hash table of the paths of files, in which the paths of folders are looked up.
+ * files/name_conflicts.c - puts all file paths in a hash table, then looks up all directory
+ * paths.
  *
- * A long list is gone through several times, each time for the paths of one part of all hashes. Half of a hash of 128 bits chooses
- * part and slot, the other half is stored. Its seed is random, so that no source can choose names that collide.
+ * A long list takes several passes, each covering one partition of the hash space. Half of the
+ * 128-bit hash selects the partition and slot, and the other half is stored. The seed is
+ * random, so a source cannot choose colliding names.
  */
 #include "files/name_conflicts.h"
 
@@ -17,12 +19,12 @@
 #include "archive/entry_path.h"
 #include "base/num.h"
 
-#define PART_PATHS 1000000u /* in twice as many slots */
+#define PART_PATHS 1000000u /* Paths per pass. The table has twice as many slots. */
 
 struct path_table {
-    uint64_t *slots; /* 0: free */
+    uint64_t *slots; /* 0 marks a free slot. */
     uint64_t n, seed, part, parts;
-    char folder[PATH_MAX]; /* that was looked up last */
+    char folder[PATH_MAX]; /* The last directory looked up. */
 };
 
 int name_conflicts_refuse(const char *path, bool is_mixed, struct dc_err *err)
@@ -39,7 +41,7 @@ int name_conflicts_refuse(const char *path, bool is_mixed, struct dc_err *err)
                    entry_path_show(path, show));
 }
 
-/* Whether it was there already. */
+/* Returns true if the path is already in the table. Inserts it if `add` is set. */
 static bool find_path(struct path_table *t, const char *path, size_t len, bool add)
 {
     const XXH128_hash_t hash = XXH3_128bits_withSeed(path, len, t->seed);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/name_tree.c - each directory is a search tree of its names. The recursion is as deep as a path: LAYER_DEPTH_MAX. */
+/*
+ * files/name_tree.c - stores each directory as a search tree. LAYER_DEPTH_MAX bounds the
+ * recursion.
+ */
 #include "files/name_tree.h"
 
 #include <search.h>
@@ -11,19 +14,19 @@
 #include "files/layer_entries.h"
 #include "files/name_conflicts.h"
 
-#define MEMORY_MAX   (16 * DC_MIB)       /* some 150,000 names */
-#define NODE_BESIDE  56                  /* bytes of malloc and tsearch for each */
-#define SIZE_MAX_ONE (UINT64_C(1) << 44) /* so many of them have no sum above 2^62 */
+#define MEMORY_MAX   (16 * DC_MIB)       /* About 150,000 names. */
+#define NODE_BESIDE  56                  /* Overhead of malloc() and tsearch() per node. */
+#define SIZE_MAX_ONE (UINT64_C(1) << 44) /* File size limit that keeps the total below 2^62. */
 
 struct name_node {
     void *below;
     uint64_t size;
     bool is_directory;
-    bool is_linked; /* its bytes may outlast this name */
-    char name[];    /* the key in its directory */
+    bool is_linked; /* Has hard links, so removing this name may not free the data. */
+    char name[];    /* The key in the parent's search tree. */
 };
 
-/* Each ends at a slash, too. */
+/* Compares two path components, each ended by a slash or NUL. */
 static int compare_names(const void *a, const void *b)
 {
     const size_t m = strcspn(a, "/"), n = strcspn(b, "/");
@@ -31,7 +34,7 @@ static int compare_names(const void *a, const void *b)
     return m != n ? (m < n ? -1 : 1) : memcmp(a, b, m);
 }
 
-/* Of a node of tsearch(3), which begins with its key. */
+/* Returns the `name_node` for a tsearch() node, whose first member points to the key. */
 static struct name_node *node_of(void *found)
 {
     return found ? (void *)(*(char **)found - offsetof(struct name_node, name)) : NULL;
@@ -42,7 +45,10 @@ static struct name_node *find_name(void **dir, const char *name)
     return node_of(tfind(name, dir, compare_names));
 }
 
-/* Go down *path as far as there are directories before its last name. *path is then the rest. */
+/*
+ * Descends through the existing parent directories of `*path`. Returns the deepest one, and
+ * leaves the remainder in `*path`.
+ */
 static void **find_directory(void **dir, const char **path)
 {
     for (const char *slash; (slash = strchr(*path, '/')) != NULL; *path = slash + 1) {

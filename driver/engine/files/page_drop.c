@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/page_drop.c - advice to the kernel, so nothing here can fail. */
+/* files/page_drop.c - best-effort eviction with posix_fadvise(). Errors are ignored. */
 #include "files/page_drop.h"
 
 #include <fcntl.h>
@@ -8,11 +8,14 @@
 
 #include "base/num.h"
 
-/* Within a file: so many at once, and so far behind. */
+/* Within a file, evict in steps of this size, and stay at least one step behind. */
 #define STEP_BYTES (32 * DC_MIB)
-/* Of later files. Those of four threads together are more than a fill has unsaved. */
+/*
+ * Evict a file after this much of later files is written. Across four threads, that exceeds the
+ * fill's limit on unflushed data.
+ */
 #define DISTANCE_BYTES (15 * DC_MIB)
-/* For smaller files the system calls cost more than the pages. */
+/* Smaller files are not worth the system calls. */
 #define FILE_LEAST (256 * DC_KIB)
 
 void page_drop_behind(int fd, uint64_t used, uint64_t *dropped)

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/page_drop.h - takes what a fill has written out of the page cache. For one thread.
+ * files/page_drop.h - evicts written data from the page cache. Not thread-safe.
  *
- * Else a fill pushes the data of other programs out of memory, and a virtual machine has to get each new page from its host. Pages
- * that are not written yet would stay, so it keeps a distance: as a rule, a checkpoint has written them by then.
+ * Otherwise a fill pushes other programs' data out of memory, and a VM has to get every new
+ * page from its host. Dirty pages cannot be dropped, so eviction lags far enough behind that a
+ * checkpoint has usually flushed them.
  */
 #pragma once
 #include <stdint.h>
 
 #define PAGE_DROP_FILES 16
 
-/* Complete files that still have pages, the oldest first. Begins as zeros. */
+/* Completed files that are still cached, oldest first. Initialize to zero. */
 struct page_drop {
     struct {
         int fd;
@@ -20,9 +21,15 @@ struct page_drop {
     uint64_t bytes;
 };
 
-/* Of a file that is being written, and is not needed before `used`. *dropped: up to where that is done; begins as 0. */
+/*
+ * Evicts old pages of a file that is being written. Data before `used` is not needed again.
+ * `*dropped` tracks the progress and starts at 0.
+ */
 void page_drop_behind(int fd, uint64_t used, uint64_t *dropped);
-/* The file is complete, and has so many bytes in the cache. They go once later files have come; it keeps a copy of fd until then. */
+/*
+ * Queues a completed file with `bytes` cached, for eviction once later files are written. Holds
+ * a duplicate of `fd` until then.
+ */
 void page_drop_add(struct page_drop *d, int fd, uint64_t bytes);
-/* Closes its descriptors; their pages stay. Then it is as new. */
+/* Closes the queued descriptors without evicting their pages, and resets the queue. */
 void page_drop_done(struct page_drop *d);

@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/resume_point.c - {"version": 1, "fill": HEX, "complete": false, "next": N, "unverified": N, "begun": [[POSITION, FROM, TO, ...], ...]}
- * With archives also "layers": [N, FILES, BYTES, OFFERED, INCLUDED, EXCLUDED]; the last two are 64 bits, as signed numbers.
- * "step": N is left out where it is 0; LAYER_COPY has "copy": [0, FROM, TO, ...].
+ * files/resume_point.c - the journal's JSON format:
+ *
+ *   {"version": 1, "fill": HEX, "complete": false, "next": N, "unverified": N,
+ *    "begun": [[POSITION, FROM, TO, ...], ...]}
+ *
+ * Merged archives add "layers": [N, FILES, BYTES, OFFERED, INCLUDED, EXCLUDED], where the last
+ * two are 64-bit masks stored as signed numbers. "step": N is omitted if 0. LAYER_COPY adds
+ * "copy": [0, FROM, TO, ...].
  */
 #include "files/resume_point.h"
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/resume_point.h - how far a fill of files has come, and that as the text of its journal. Pure.
+ * files/resume_point.h - the progress of a directory fill, and its journal format. No I/O.
  *
- * Files are begun in the order of the list. So all before one position are complete, but for a few, of which some ranges are missing.
+ * Files are started in list order. All files before a certain position are therefore complete,
+ * except for a few whose missing ranges are recorded.
  */
 #pragma once
 #include <stdbool.h>
@@ -13,47 +14,53 @@
 
 #define FILES_CONNECTIONS_MAX DC_WIDTH_MOST
 #define FILES_OPEN_MAX        (FILES_CONNECTIONS_MAX + 4)
-#define FILE_GAPS_MAX         (FILES_CONNECTIONS_MAX + 1) /* one for each connection, and the rest */
+/* One gap per connection, plus the rest of the file. */
+#define FILE_GAPS_MAX (FILES_CONNECTIONS_MAX + 1)
 
 struct file_gap {
     uint64_t from, to;
 };
 
 struct begun_file {
-    uint64_t position;                   /* in the list */
-    struct file_gap gaps[FILE_GAPS_MAX]; /* in rising order */
+    uint64_t position;                   /* Position in the file list. */
+    struct file_gap gaps[FILE_GAPS_MAX]; /* Missing ranges, in ascending order. */
     unsigned n_gaps;
 };
 
-/* The archives of the list that are in the tree. They come after all other files. */
+/* The archives merged into the tree so far. Archives are processed after all plain files. */
 struct merged_layers {
     uint64_t n;
-    uint64_t files, bytes;       /* of the whole tree, once n > 0 */
-    uint64_t offered;            /* by them, as in struct file_list */
-    uint64_t included, excluded; /* the same */
+    uint64_t files, bytes;       /* Totals for the whole tree, valid if `n` > 0. */
+    uint64_t offered;            /* Files in the archives, including those filtered out. */
+    uint64_t included, excluded; /* One bit for each pattern that has matched. */
 };
 
-/* What is under way with archives. The numbers are in journals. */
+/* The current step in processing the archives. The values are stored in journals. */
 enum layer_step {
-    LAYER_UNDECIDED, /* the next one is read as a stream, unless another run has room for a copy */
-    LAYER_COPY,      /* the next one is copied into the target, and unpacked from there */
-    LAYER_STREAM,    /* that was tried: the registry has no ranges, or the target no room */
-    LAYER_MOVE, /* the last one counts as merged, and its files are on their way into the tree */
+    LAYER_UNDECIDED, /* Stream the next archive, though a later run may find room to copy it. */
+    LAYER_COPY,      /* Copy the next archive to the target and unpack it from there. */
+    LAYER_STREAM,    /* Stream the next archive, because copying it has failed. */
+    /* The last archive counts as merged, but its files are still being moved into the tree. */
+    LAYER_MOVE,
 };
 
 struct resume_point {
-    char fill[DC_SHA256_HEX]; /* of source, list, owner and modes */
-    bool complete; /* all is verified and durable, and may be in part at its final place */
-    uint64_t next; /* position of the first file that is not begun */
-    uint64_t unverified; /* complete files that had no digest */
+    char fill[DC_SHA256_HEX]; /* Hash of the source URL, file list, owner and modes. */
+    /* All files are verified and durable. Some may already be in their final place. */
+    bool complete;
+    uint64_t next;       /* List position of the first file not yet started. */
+    uint64_t unverified; /* Completed files that had no checksum. */
     struct begun_file begun[FILES_OPEN_MAX];
     unsigned n_begun;
     struct merged_layers layers;
     enum layer_step step;
-    struct begun_file copy; /* LAYER_COPY: what it lacks; its position is 0 */
+    struct begun_file copy; /* For LAYER_COPY: the copy's missing ranges. Its position is 0. */
 };
 
-/* From malloc; NULL: out of memory. */
+/* Returns the journal text, which the caller frees, or NULL if out of memory. */
 char *resume_point_print(const struct resume_point *p);
-/* False: it is none. Whether positions and ranges are those of a list is for the caller to check. */
+/*
+ * Parses a journal, or returns false if it is malformed. The caller must check its positions
+ * and ranges against the file list.
+ */
 bool resume_point_parse(const char *text, struct resume_point *ret);

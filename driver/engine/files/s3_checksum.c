@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/s3_checksum.c - the object -> [its first part -> [all other parts]] */
+/*
+ * files/s3_checksum.c - sends HEAD requests for the object and, as needed, its first and
+ * remaining parts.
+ */
 #include "files/s3_checksum.h"
 
 #include <stdio.h>
@@ -8,8 +11,8 @@
 #include "base/num.h"
 #include "net/http.h"
 
-#define PARTS_MAX 10000 /* as S3 allows */
-/* Above this, the MD5 of the list takes longer than a request for a CRC. */
+#define PARTS_MAX 10000 /* S3's limit. */
+/* Above this size, computing the listed MD5 takes longer than requesting a CRC. */
 #define MD5_BYTES_MOST (16 * DC_MIB)
 
 /* The ETag of an object that was uploaded in parts ends with a dash and their number. */
@@ -36,7 +39,10 @@ void s3_checksum_done(struct s3_checksum *s)
     *s = (struct s3_checksum){0};
 }
 
-/* "BASE64-PARTS" is composite. Without that number, the checksum of an object in parts counts only if it is surely of the bytes. */
+/*
+ * Extracts the checksum. "BASE64-PARTS" is composite. Without that suffix, a multipart object's
+ * checksum is used only if it is known to cover the whole content.
+ */
 static void on_object_head(void *arg, const struct dc_http_head *head)
 {
     struct s3_checksum *s = arg;
@@ -61,7 +67,10 @@ static bool has_all_bytes(const struct file_entry *e, const struct dc_http_head 
            (head->has_range && head->range_first == 0 && head->range_last + 1 == e->size);
 }
 
-/* An answer to HEAD has no text: only a GET that is served tells a login that had just ended from a store that refuses. */
+/*
+ * A rejected HEAD has no error body, so the cause may have been expired credentials. It is
+ * retried once after a GET succeeds.
+ */
 void s3_checksum_take_head(struct s3_checksum *s, const struct file_entry *e,
                            const struct dc_http_head *head)
 {
@@ -105,7 +114,10 @@ static enum dc_pull ask_store(struct s3_checksum *s, struct lister *l,
     return got;
 }
 
-/* A store that ignores the number of a part answers with the size of the object. */
+/*
+ * Records a part's size and checks that it is plausible. A store that ignores the part number
+ * returns the object's size.
+ */
 static int take_part(struct s3_checksum *s, uint64_t size, struct dc_err *err)
 {
     struct file_parts *p = &s->parts;
@@ -142,8 +154,9 @@ static int take_answer(struct s3_checksum *s, uint64_t size, struct dc_err *err)
 }
 
 /*
- * A store that does not know or allow the request has no checksum for us, and reading the object tells what else is wrong. But a
- * checksum that has differed is not dropped, and neither is one that would come later.
+ * Returns true if the download may continue without the checksum, because the store does not
+ * support or allow the query. Any real problem will show in the GET. Temporary errors do not
+ * qualify, nor do errors after a mismatch.
  */
 static bool can_do_without(const struct s3_checksum *s, const struct dc_err *err)
 {

@@ -10,7 +10,10 @@
 #include "decant/cleanup.h"
 #include "decode/tar_reader.h"
 
-/* A name that is no path stays as it is, for the list to refuse. False: it is not below what path was before. */
+/*
+ * Replaces `path` with `name`, or returns false if `name` is not under it. An invalid name is
+ * kept as it is, for the file list to reject.
+ */
 static bool descend(const char *name, char path[PATH_MAX])
 {
     const size_t len = strlen(path);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* files/staging.c - prepare -> save, again and again -> publish, or discard. */
+/* files/staging.c - prepares, checkpoints, and publishes or discards the staging directory. */
 #include "files/staging.h"
 
 #include <errno.h>
@@ -20,18 +20,19 @@
 
 #define TREE     "tree"
 #define REPLACED "replaced"
-/* No file system keeps a file or a folder, with its name, in much less. */
+/* A low estimate of any file system's overhead per file or directory. */
 #define ENTRY_BYTES 512u
 
 /* One pass over the list. */
 struct list_walk {
     struct staging *s;
-    const struct file_list *list; /* NULL: that of s */
-    struct layer_merge *merge;    /* while way is made for an archive, which is not stopped */
-    uint64_t position;            /* of the entry */
-    char last[PATH_MAX];          /* the name, or folder, that was looked at last */
-    unsigned found;               /* positions of the journal */
-    bool lacks_file;              /* that the journal calls complete */
+    const struct file_list *list; /* NULL selects `s->list`. */
+    /* Set while clearing the way for a layer, which cannot be cancelled. */
+    struct layer_merge *merge;
+    uint64_t position;   /* List position of the current entry. */
+    char last[PATH_MAX]; /* The last name or directory processed. */
+    unsigned found;      /* Journal positions that matched a list entry. */
+    bool lacks_file;     /* A file that the journal lists as complete is missing. */
 };
 
 static int walk_list(struct list_walk *w,
@@ -86,8 +87,8 @@ static int check_top_name(struct list_walk *w, const struct file_entry *e, struc
 }
 
 /*
- * What is left for files when so many bytes are ours. One that cannot tell says 0 for all
- * blocks.
+ * Returns the free space, given that the fill has already used `used` bytes of the volume. A
+ * file system that reports 0 total blocks has unknown capacity.
  */
 static uint64_t count_free_bytes(const struct staging *s, uint64_t used)
 {
@@ -124,9 +125,12 @@ static int check_room(const struct staging *s, struct dc_err *err)
     return 0;
 }
 
-/* --- The folder --- */
+/* --- The staging directory --- */
 
-/* s->dir stays -1 if it is not there. A file system without locks has one node's fills at most. */
+/*
+ * Opens and locks the staging directory, leaving `s->dir` at -1 if it does not exist. Missing
+ * lock support is tolerated, assuming that only one node fills such a file system.
+ */
 static int lock_folder(struct staging *s, struct dc_err *err)
 {
     dc_autoclose int fd = openat(s->target.root, DC_FILES_STAGING,
@@ -167,7 +171,10 @@ static int open_tree(struct staging *s, struct dc_err *err)
     return open_subfolder(s, TREE, &s->tree, err);
 }
 
-/* The journal goes first, and for good: it must never speak of files that are gone. */
+/*
+ * Empties the staging directory. The journal is durably removed first, so that it never lists
+ * deleted files.
+ */
 static int empty_folder(struct staging *s, struct dc_err *err)
 {
     if (unlinkat(s->dir, DC_FILES_JOURNAL, 0) != 0 && errno != ENOENT)
@@ -189,7 +196,7 @@ static int make_directory(struct staging *s, const char *path, struct dc_err *er
     return 0;
 }
 
-/* Those on its path that the entry before it did not have. */
+/* Creates the directories in the entry's path that the previous entry did not share. */
 static int make_directories(struct list_walk *w, const struct file_entry *e, struct dc_err *err)
 {
     size_t len = strlen(e->path), same = 0;
@@ -211,9 +218,12 @@ static int make_directories(struct list_walk *w, const struct file_entry *e, str
     return 0;
 }
 
-/* --- What an earlier run has left --- */
+/* --- Resuming an earlier run --- */
 
-/* Somebody who needed room may have deleted it. */
+/*
+ * Returns true if a completed file still exists with the right size. A user may have deleted it
+ * to free space.
+ */
 static bool is_there(struct staging *s, const struct file_entry *e)
 {
     struct dc_err ignored = {0};
@@ -250,7 +260,10 @@ static int count_resumed(struct list_walk *w, const struct file_entry *e, struct
     return 0;
 }
 
-/* They are in no list. Their number and size tell whether some were deleted. */
+/*
+ * Checks that the files from merged archives still exist. They are not listed, so their count
+ * and total size are compared.
+ */
 static bool has_merged_files(struct staging *s)
 {
     const struct merged_layers *l = &s->point.layers;
@@ -270,7 +283,10 @@ static bool has_merged_files(struct staging *s)
            found.bytes == (l->n > 0 ? l->bytes : s->list->bytes);
 }
 
-/* A copy that is gone costs no more than itself. */
+/*
+ * Resumes the copy of an archive. If it is missing or invalid, only that archive is downloaded
+ * again.
+ */
 static void resume_copy(struct staging *s)
 {
     const struct begun_file *copy = &s->point.copy;
@@ -290,7 +306,10 @@ static void resume_copy(struct staging *s)
     s->resumed_bytes += s->resumed_copy;
 }
 
-/* Sets has_journal if it is of this fill, all its positions are those of files in the list, and its files are there. */
+/*
+ * Loads the journal. Sets `has_journal` if it belongs to this fill, its positions match the
+ * list and its completed files exist.
+ */
 static int load_journal(struct staging *s, struct dc_err *err)
 {
     struct list_walk walk = {.s = s};
@@ -343,7 +362,8 @@ int staging_prepare(struct staging *s, struct dc_err *err)
         return -1;
     if ((s->dir >= 0 && load_journal(s, err) != 0) ||
         (!s->point.complete && walk_list(&walk, check_top_name, err) != 0)) {
-        dc_close_at(&s->dir); /* what is in it stays */
+        /* Closing the directory keeps staging_discard() from deleting it. */
+        dc_close_at(&s->dir);
         return -1;
     }
     s->has_moved = s->point.complete;
@@ -353,11 +373,11 @@ int staging_prepare(struct staging *s, struct dc_err *err)
     return s->point.complete ? 0 : walk_list(&walk, make_directories, err);
 }
 
-/* --- Going on --- */
+/* --- Checkpoints --- */
 
 /*
- * A file that is missing has no bytes yet. One that may not be written is complete, and
- * flushed.
+ * Flushes a partly written file. A missing file has no data yet, and a read-only one is already
+ * complete and flushed.
  */
 static int flush_begun_file(const struct staging *s, int dir, const char *name,
                             struct dc_err *err)
@@ -372,7 +392,10 @@ static int flush_begun_file(const struct staging *s, int dir, const char *name,
                          "cannot open a file of the target to flush it");
 }
 
-/* In place of syncfs(2). The complete files were flushed as they were closed. */
+/*
+ * Flushes the unfinished files individually, where syncfs() is not enough. Completed files were
+ * flushed on close.
+ */
 static int flush_begun(struct staging *s, struct dc_err *err)
 {
     struct file_reader reader = {.list = s->list};
@@ -431,7 +454,10 @@ int staging_clear_layer(struct staging *s, struct dc_err *err)
     return empty_subfolder(s, s->point.step == LAYER_MOVE ? REPLACED : STAGING_LAYER, err);
 }
 
-/* Unless patterns leave some out, its files are about as large as it is, or larger. */
+/*
+ * Returns true if the archive is large and there is room to copy it. Without patterns, its
+ * files need at least as much space again.
+ */
 static bool is_worth_copying(const struct staging *s, uint64_t bytes)
 {
     const struct file_list *l = s->list;
@@ -510,7 +536,7 @@ int staging_accept_layer(struct staging *s, struct layer_entries *layer, struct 
     DC_AUTO(tree_close) struct tree replaced = {.root = -1, .held = -1};
     struct list_walk walk = {.s = s, .list = &layer->taken};
 
-    tree_close(&s->tree); /* the directory that it holds may be deleted */
+    tree_close(&s->tree); /* The tree caches a directory that the layer may delete. */
     if (open_tree(s, err) != 0 || layer_entries_end(layer, err) != 0 ||
         name_conflicts_check(&layer->taken, &s->stop, err) != 0 ||
         walk_list(&walk, check_top_name, err) != 0 ||
@@ -525,7 +551,7 @@ int staging_accept_layer(struct staging *s, struct layer_entries *layer, struct 
     return walk_list(&walk, clear_way, err) == 0 ? save_layer(s, &layer->taken, err) : -1;
 }
 
-/* --- Ending --- */
+/* --- Publishing and discarding --- */
 
 static int move_up(void *arg, const char *name, struct dc_err *err)
 {
@@ -566,16 +592,16 @@ int staging_publish(struct staging *s, struct dc_err *err)
         dc_dir_sync(s->target.root, err) != 0)
         return -1;
     /*
-     * SMB cannot flush a directory. With a file, a server's journal flushes the moves before
-     * it.
+     * SMB cannot flush a directory. Flushing a file makes the server's file system journal
+     * commit the earlier renames.
      */
     if (s->tree.flushes_each && staging_checkpoint(s, err) != 0)
         return -1;
-    if (unlinkat(s->dir, TREE, AT_REMOVEDIR) != 0) /* which proves that none was missed */
+    if (unlinkat(s->dir, TREE, AT_REMOVEDIR) != 0) /* Fails if any file was missed. */
         return dc_fail(err, DC_DEVICE, errno, "move all files to their place");
     /*
-     * Only the journal says that the files are ours: it goes last, in one flush with its
-     * folder.
+     * Remove the journal last, since only it shows that the published files are ours. One flush
+     * covers it and the staging directory.
      */
     if (tree_clear(s->dir, (const char *[]){DC_FILES_JOURNAL, NULL}, err) != 0 ||
         tree_clear(s->dir, NULL, err) != 0)

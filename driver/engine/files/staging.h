@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * files/staging.h - the folder in the target that holds an unfinished fill. Every call here may block for long.
+ * files/staging.h - the directory in the target that holds an unfinished fill. Any call may
+ * block for a long time.
  *
- *   .decant-files/journal     what is durable: files/resume_point.h
- *   .decant-files/tree/       the files, which are moved up once all of them are verified
- *   .decant-files/layer/      the files of one archive, which are moved into the tree once it is verified
- *   .decant-files/blob        a copy of that archive as it is served, if it is large and there is room
- *   .decant-files/replaced/   what it takes out of the tree, until the journal says so
+ *   .decant-files/journal     durable progress (files/resume_point.h)
+ *   .decant-files/tree/       the files, moved to the target once all are verified
+ *   .decant-files/layer/      one archive's files, moved to tree/ once it is verified
+ *   .decant-files/blob        a copy of that archive, if it is large and there is room
+ *   .decant-files/replaced/   entries that the archive removes, kept until that is journaled
  *
- * So no file is seen under its name before all are there, two versions never mix, the next fill goes on wherever the target is mounted,
- * and nothing is ever deleted but what is in this folder.
+ * As a result, no file appears before all are complete, versions never mix, a fill can resume
+ * wherever the target is mounted, and nothing outside this directory is ever deleted.
  */
 #pragma once
 #include "base/num.h"
@@ -19,48 +20,60 @@
 
 #define STAGING_LAYER "layer"
 #define STAGING_COPY  "blob"
-/* An archive up to this size is read as a stream: a kill costs all of it. */
+/* Archives up to this size are streamed, and are downloaded again in full after a crash. */
 #define STAGING_STREAM_MAX (48 * DC_MIB)
 
 struct staging {
-    /* Set by the owner. */
+    /* Set by the caller. */
     struct tree target;
     const struct file_list *list;
     struct file_meta meta;
-    uint64_t volume_bytes; /* as in struct dc_fill_spec */
-    atomic_bool stop;      /* by any thread: what takes long fails with DC_CANCELLED */
-    struct resume_point
-        point; /* `fill` before staging_prepare(), which sets the rest; then what is to be saved */
+    uint64_t volume_bytes; /* Capacity of the volume, as in `dc_fill_spec`. */
+    /* Any thread may set this to make long operations fail with DC_CANCELLED. */
+    atomic_bool stop;
+    /* The progress to save. Set `point.fill` before staging_prepare(), which loads the rest. */
+    struct resume_point point;
 
-    int dir;          /* locked; begins as -1 */
-    struct tree tree; /* begins as closed */
+    int dir;          /* The locked staging directory. Initialize to -1. */
+    struct tree tree; /* Initialize as closed. */
     bool has_journal;
-    bool restarted; /* it had one of another fill */
-    bool has_moved; /* files may be at their final place */
+    bool restarted; /* An existing journal could not be used. */
+    bool has_moved; /* Some files may already be in their final place. */
     uint64_t resumed_files, resumed_bytes;
-    uint64_t resumed_copy; /* the part of those bytes that is in the copy of an archive */
+    uint64_t resumed_copy; /* The part of `resumed_bytes` that belongs to an archive's copy. */
 };
 
 /*
- * Check the names, and make the folder with all directories of the list; or find what an earlier run has left. Nothing is written if
- * names conflict (DC_BAD_INPUT), the target has one of them (DC_EXISTS), or it is too small (DC_NO_SPACE). DC_BUSY: another fill runs.
+ * Validates the names and creates the staging directory with all listed directories, or resumes
+ * an earlier run. Writes nothing if names conflict (DC_BAD_INPUT), a name exists in the target
+ * (DC_EXISTS), the target is too small (DC_NO_SPACE) or another fill is running (DC_BUSY).
  */
 int staging_prepare(struct staging *s, struct dc_err *err);
-/* Flush all that is written, and record s->point. After a power failure the journal may have the point before it. */
+/*
+ * Flushes all written data and journals `s->point`. After a power failure, the journal may
+ * revert to the previous point.
+ */
 int staging_checkpoint(struct staging *s, struct dc_err *err);
-/* The same for good, which takes a second flush. */
+/*
+ * Like staging_checkpoint(), but also makes the new journal durable, which takes a second
+ * flush.
+ */
 int staging_save(struct staging *s, struct dc_err *err);
-/* Remove what there is of an archive and is of no use to s->point. */
+/* Removes an archive's temporary files, except those that `s->point` needs. */
 int staging_clear_layer(struct staging *s, struct dc_err *err);
-/* Finish a LAYER_MOVE, make the folder for the next archive, decide whether that is copied first, and save. */
+/*
+ * Finishes any LAYER_MOVE, prepares the directory for the next archive, decides whether to copy
+ * that archive first, and saves the journal.
+ */
 int staging_begin_layer(struct staging *s, struct dc_err *err);
 /*
- * All of it is there, and verified: make way for it in the tree, and save it as LAYER_MOVE. It fails as staging_prepare() does for
- * names, and with DC_UNSUPPORTED for too many files; s->point is then as it was.
+ * Accepts a completely unpacked and verified layer: clears conflicting entries from the tree
+ * and journals LAYER_MOVE. Rejects names as staging_prepare() does, and too many files with
+ * DC_UNSUPPORTED. On failure, `s->point` is unchanged.
  */
 int staging_accept_layer(struct staging *s, struct layer_entries *layer, struct dc_err *err);
-/* All files are complete: flush them, move them to their place, and remove the folder. */
+/* Flushes the completed files, moves them into the target and removes the staging directory. */
 int staging_publish(struct staging *s, struct dc_err *err);
-/* Remove the folder, if this fill has it. */
+/* Removes the staging directory, if this fill has locked it. */
 int staging_discard(struct staging *s, struct dc_err *err);
 void staging_close(struct staging *s);

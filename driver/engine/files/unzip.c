@@ -3,7 +3,8 @@
  * files/unzip.c - converts a zip archive to a tar stream for unpack_run().
  *
  * Permissions and file types are recorded only in the central directory at the end of a zip, so
- * the zip is first stored in an unnamed file. Memory use does not depend on the number of entries.
+ * the zip is first stored in an unnamed file. Memory use does not depend on the number of
+ * entries.
  */
 #include "files/unzip.h"
 
@@ -29,8 +30,8 @@ struct unzip {
     const struct unpack_input *input;
     int fd;
     uint64_t size;
-    struct zip_directory directory; /* the part that is not read yet */
-    uint64_t claimed;               /* compressed bytes of all entries so far */
+    struct zip_directory directory; /* The unread part of the central directory. */
+    uint64_t claimed;               /* Total compressed size of the entries so far. */
     enum step step;
     struct dc_buf header;
 
@@ -277,7 +278,7 @@ static int produce_tar(void *arg, const char **ret, size_t *ret_len, struct dc_e
     char show[ENTRY_PATH_SHOW];
     size_t len;
 
-    /* The input has ended, but still reports a cancellation. */
+    /* The input has ended, but polling it detects cancellation. */
     if (z->input->next(z->input->arg, ret, ret_len, err) != 0)
         return -1;
     if (z->step == STEP_CONTENT) {

@@ -3,7 +3,10 @@
 #pragma once
 #include "archive/unpack.h"
 
-/* As unpack_run(). Until it returns, the zip itself also takes space in t. */
+/*
+ * Like unpack_run(), for a zip. A temporary copy of the zip takes space in `t` until the
+ * function returns.
+ */
 int dc_unzip_run(const struct unpack_input *input, struct tree *t,
                  const struct dc_archive_options *options, struct unpack_counts *counts,
                  struct dc_err *err);
