@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* decode/block_decoder.c - one block at once: out is the window, so nothing is allocated for it. */
+/*
+ * decode/block_decoder.c - one-shot decompression. The output buffer serves as the history
+ * window, so none is allocated.
+ */
 #include "decode/block_decoder.h"
 
 #include <assert.h>
@@ -18,7 +21,7 @@
 
 struct dc_block_decoder {
     enum dc_block_kind kind;
-    void *state; /* the library's */
+    void *state; /* The compression library's context. */
 };
 
 static int deflate_fail(int rc, bool full, struct dc_err *err)
@@ -28,7 +31,7 @@ static int deflate_fail(int rc, bool full, struct dc_err *err)
     return dc_fail(err, DC_CORRUPT, 0, "broken deflate data in a compressed block (%d)", rc);
 }
 
-/* The functions below unpack at most out_len bytes, and set *ret_made to how many there were. */
+/* The functions below decompress at most `out_len` bytes and store the count in `*ret_made`. */
 
 #ifdef DECANT_ISAL
 static int isal_run_format(struct inflate_state *s, uint32_t format, const void *in,
@@ -37,7 +40,7 @@ static int isal_run_format(struct inflate_state *s, uint32_t format, const void 
 {
     isal_inflate_init(s);
     s->crc_flag = format;
-    s->next_in = (uint8_t *)(uintptr_t)in; /* never written */
+    s->next_in = (uint8_t *)(uintptr_t)in; /* ISA-L does not modify the input. */
     s->avail_in = (uint32_t)in_len;
     s->next_out = out;
     s->avail_out = (uint32_t)out_len;
@@ -68,7 +71,7 @@ static int zlib_run(void *state, const void *in, size_t in_len, void *out, size_
 
     if (inflateReset(z) != Z_OK)
         return dc_fail(err, DC_INTERNAL, 0, "reset of a deflate decoder");
-    z->next_in = (Bytef *)(uintptr_t)in; /* not const unless asked for; never written */
+    z->next_in = (Bytef *)(uintptr_t)in; /* zlib does not modify the input. */
     z->avail_in = (uInt)in_len;
     z->next_out = out;
     z->avail_out = (uInt)out_len;
@@ -113,7 +116,7 @@ static void *zlib_new_bits(int bits)
 
 static void *zlib_new_deflate(void)
 {
-    return zlib_new_bits(-MAX_WBITS); /* negative: neither header nor checksum */
+    return zlib_new_bits(-MAX_WBITS); /* A negative value selects raw deflate. */
 }
 
 static void *zlib_new(void)
@@ -123,7 +126,7 @@ static void *zlib_new(void)
 
 static void zlib_free(void *state)
 {
-    (void)inflateEnd(state); /* fails for a state that is none */
+    (void)inflateEnd(state); /* Fails only for an invalid state. */
     free(state);
 }
 
@@ -138,7 +141,7 @@ static void zstd_free(void *state)
 }
 
 static const struct {
-    void *(*make)(void); /* NULL: no memory */
+    void *(*make)(void); /* Returns NULL if out of memory. */
     int (*run)(void *state, const void *in, size_t in_len, void *out, size_t out_len,
                size_t *ret_made, struct dc_err *err);
     void (*free)(void *state);
@@ -175,7 +178,7 @@ int dc_block_decoder_run(struct dc_block_decoder *d, const void *in, size_t in_l
 {
     size_t made = 0;
 
-    /* The counts of two libraries have 32 bits; blocks are far from that. */
+    /* zlib and ISA-L use 32-bit lengths. Real blocks are far smaller. */
     if (in_len > UINT32_MAX || most > UINT32_MAX)
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "a compressed block of %zu bytes (%zu unpacked) is too large", in_len,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * decode/block_decoder.h - unpack one small block at once: the compressed clusters of an image.
+ * decode/block_decoder.h - decompresses a small block, such as an image cluster, in one call.
  *
- * A decoder keeps its tables between blocks and belongs to one thread at a time; any number of
- * threads may have one each. It needs about 200 KiB, whatever the blocks say.
+ * A decoder can be reused for many blocks, by one thread at a time. It needs about 200 KiB,
+ * whatever the input.
  */
 #pragma once
 #include <stddef.h>
@@ -11,11 +11,11 @@
 #include "decant/err.h"
 
 enum dc_block_kind {
-    DC_BLOCK_DEFLATE,      /* RFC 1951, neither header nor checksum; any window   */
-    DC_BLOCK_ZSTD,         /* RFC 8878, one frame                                 */
-    DC_BLOCK_ZLIB,         /* RFC 1950: deflate with a header and a checksum      */
-    DC_BLOCK_DEFLATE_ZLIB, /* what DEFLATE is where the fast one is not built in  */
-    DC_BLOCK_ZLIB_ZLIB,    /* and what ZLIB is there                              */
+    DC_BLOCK_DEFLATE,      /* Raw deflate (RFC 1951), with any window size. */
+    DC_BLOCK_ZSTD,         /* One zstd frame (RFC 8878). */
+    DC_BLOCK_ZLIB,         /* Deflate with a header and checksum (RFC 1950). */
+    DC_BLOCK_DEFLATE_ZLIB, /* Like DC_BLOCK_DEFLATE, but always uses zlib instead of ISA-L. */
+    DC_BLOCK_ZLIB_ZLIB,    /* Like DC_BLOCK_ZLIB, but always uses zlib instead of ISA-L. */
 };
 
 struct dc_block_decoder;
@@ -23,9 +23,10 @@ struct dc_block_decoder;
 int dc_block_decoder_new(enum dc_block_kind kind, struct dc_block_decoder **ret,
                          struct dc_err *err);
 /*
- * Unpack in into out. The data must end by itself before in does (what follows is not looked at)
- * and have made from `least` to `most` bytes, else DC_CORRUPT, with anything in out.
+ * Decompresses `in` to `out`, ignoring input after the end of the compressed data. Fails with
+ * DC_CORRUPT, leaving `out` undefined, if the data is invalid or truncated, or if the output is
+ * not between `least` and `most` bytes.
  */
 int dc_block_decoder_run(struct dc_block_decoder *d, const void *in, size_t in_len, void *out,
                          size_t least, size_t most, struct dc_err *err);
-void dc_block_decoder_free(struct dc_block_decoder *d); /* NULL is allowed */
+void dc_block_decoder_free(struct dc_block_decoder *d); /* Accepts NULL. */

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* decode/bzip2.c - bzip2, any number of streams. libbz2 1.0.8, manual section 3. */
+/*
+ * decode/bzip2.c - decompresses concatenated bzip2 streams. See section 3 of the libbz2 1.0.8
+ * manual.
+ */
 #include <limits.h>
 #include <stdlib.h>
 
@@ -13,12 +16,15 @@
 struct bzip2 {
     bz_stream z;
     bool begun;
-    uint64_t streams;       /* that have ended                   */
-    uint64_t memory, taken; /* bytes: allowed; of this stream    */
-    uint64_t refused;       /* what it wanted in all; 0: nothing */
+    uint64_t streams;       /* Streams completed. */
+    uint64_t memory, taken; /* Memory limit, and bytes allocated for the current stream. */
+    uint64_t refused;       /* Total memory requested when the limit was exceeded, or 0. */
 };
 
-/* The size of the blocks stands in the stream; what it costs is known when it asks for it. */
+/*
+ * Enforces the memory limit in the allocator, since the need depends on the stream's block
+ * size.
+ */
 static void *bzip2_alloc(void *opaque, int n, int size)
 {
     struct bzip2 *b = opaque;
@@ -65,7 +71,7 @@ static int stream_begin(struct bzip2 *b)
 static void stream_end(struct bzip2 *b)
 {
     if (b->begun)
-        (void)BZ2_bzDecompressEnd(&b->z); /* fails for a stream that is none */
+        (void)BZ2_bzDecompressEnd(&b->z); /* Fails only for an invalid stream. */
     b->begun = false;
 }
 
@@ -98,7 +104,7 @@ static enum dc_codec_at bzip2_step(void *codec, struct dc_codec_io *io, struct d
 
     unsigned in = (unsigned)DC_MIN(io->in_left, UINT_MAX);
     unsigned out = (unsigned)DC_MIN(io->out_left, UINT_MAX);
-    b->z.next_in = (char *)(uintptr_t)io->in; /* never written */
+    b->z.next_in = (char *)(uintptr_t)io->in; /* libbz2 does not modify the input. */
     b->z.avail_in = in;
     b->z.next_out = (char *)io->out;
     b->z.avail_out = out;
@@ -113,7 +119,7 @@ static enum dc_codec_at bzip2_step(void *codec, struct dc_codec_io *io, struct d
         b->streams++;
         return DC_CODEC_BETWEEN;
     }
-    if (rc == BZ_DATA_ERROR_MAGIC && b->streams > 0) /* no stream begins here */
+    if (rc == BZ_DATA_ERROR_MAGIC && b->streams > 0) /* Trailing data, not another stream. */
         return DC_CODEC_BEHIND;
     return rc == BZ_OK ? DC_CODEC_INSIDE : bzip2_fail(b, rc, err);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* decode/codec.h - what one compression library does for decode.c. */
+/* decode/codec.h - the interface between decode.c and each compression library. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -7,18 +7,20 @@
 
 #include "decode/decode.h"
 
-/* Bytes to read and room to write; a step moves the pointers and takes from the counts. */
+/*
+ * A codec's input and output buffers. Each step advances the pointers and reduces the counts.
+ */
 struct dc_codec_io {
     const uint8_t *in;
     uint8_t *out;
     size_t in_left, out_left;
-    bool last; /* after in comes nothing more */
+    bool last; /* No more input follows. */
 };
 
 enum dc_codec_at {
-    DC_CODEC_INSIDE,  /* the input must not end here */
-    DC_CODEC_BETWEEN, /* it may                      */
-    DC_CODEC_BEHIND,  /* it has: what follows is something else, which is left out */
+    DC_CODEC_INSIDE,  /* Inside a frame or stream, so the input must not end here. */
+    DC_CODEC_BETWEEN, /* Between frames or streams, where the input may end. */
+    DC_CODEC_BEHIND,  /* The compressed data has ended. Trailing input is skipped. */
     DC_CODEC_FAIL,
 };
 
@@ -26,25 +28,25 @@ enum dc_codec_at {
     "more compressed data follows the damage; get the file again, or ask who made it"
 
 struct dc_codec_room {
-    uint64_t memory;   /* bytes that it may use from now on                        */
-    uint64_t most;     /* the same where its input cannot be unpacked with fewer   */
-    uint64_t parallel; /* the same where it unpacks several blocks at once       */
+    uint64_t memory;   /* Normal memory limit in bytes. */
+    uint64_t most;     /* Higher limit, for input that cannot be decompressed with less. */
+    uint64_t parallel; /* Limit when decompressing several blocks in parallel. */
     unsigned threads;
-    struct dc_memory_part
-        *window; /* to grow before it allocates megabytes; outlives the codec */
+    /* Reservation to grow before any large allocation. Outlives the codec. */
+    struct dc_memory_part *window;
 };
 
 struct dc_codec {
-    struct dc_stage_ops stage; /* with the format's name */
-    /* Required. */
+    struct dc_stage_ops stage; /* `stage.name` is the format's name. */
+    /* Creates the codec's state. Required. */
     int (*open)(const struct dc_codec_room *room, void **ret, struct dc_err *err);
     /*
-     * Required. Goes on until the input is used up, the room is full, or something has ended:
-     * does one of them, however little is borrowed. Called with neither input nor io->last only
-     * when the room was full before.
+     * Decompresses until the input is used up, the output is full or a frame ends, however
+     * small the buffers are. Required. It is called without input only if `io->last` is set or
+     * the previous output was full.
      */
     enum dc_codec_at (*step)(void *codec, struct dc_codec_io *io, struct dc_err *err);
-    /* Required. NULL is allowed. */
+    /* Frees the state. Required, and must accept NULL. */
     void (*close)(void *codec);
 };
 
@@ -54,26 +56,28 @@ extern const struct dc_codec dc_codec_bzip2, dc_codec_deflate64, dc_codec_gzip_z
 extern const struct dc_codec dc_codec_gzip_isal;
 #endif
 
-/* For the tables: the slots of struct dc_codec.stage. */
+/* The functions to use in `dc_codec.stage`. */
 enum dc_pull dc_decode_pull(struct dc_stage *st, struct dc_span *span, struct dc_err *err);
 void dc_decode_close(struct dc_stage *st);
 
-/* --- Does another gzip member follow? Shared by both libraries --- */
+/* --- Detecting another gzip member, for both zlib and ISA-L --- */
 
-#define GZIP_MAGIC "\x1f\x8b" /* RFC 1952, section 2.3.1 */
+#define GZIP_MAGIC "\x1f\x8b" /* See RFC 1952, section 2.3.1. */
 enum { GZIP_MAGIC_BYTES = 2 };
 
 enum gzip_next {
-    GZIP_NEXT_NONE,    /* what follows is no gzip                          */
-    GZIP_NEXT_MORE,    /* that needs another byte, which may never come    */
-    GZIP_NEXT_IS,      /* *seen is 0 again; the magic is taken from the io */
-    GZIP_NEXT_DAMAGED, /* a member, but for one byte of its magic */
+    GZIP_NEXT_NONE,    /* The following data is not gzip. */
+    GZIP_NEXT_MORE,    /* More input is needed to decide. */
+    GZIP_NEXT_IS,      /* A member follows. Its magic is consumed and `*seen` is reset. */
+    GZIP_NEXT_DAMAGED, /* A member follows, but one byte of its magic is wrong. */
 };
 
-/* Of the magic; zeroed at first. */
+/* Magic bytes read so far, and how many were wrong. Initialize to zero. */
 struct gzip_seen {
     unsigned bytes, wrong;
 };
 
-/* After a whole member, with input. */
+/*
+ * Checks whether another member follows a complete one. Call with at least one byte of input.
+ */
 enum gzip_next gzip_next(struct gzip_seen *seen, struct dc_codec_io *io);

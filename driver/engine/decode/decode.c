@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * decode/decode.c - from the stage above through a compression library into the borrowed buffer.
+ * decode/decode.c - decompresses upstream data directly into the caller's buffers.
  *
- * The codec has one user at a time: the thread, as long as there are kept buffers for it to fill,
- * else the pull that has borrowed one for itself. What is unpacked goes where it is wanted at once. A
- * pause of the stage above is passed on, with all that was unpacked before it.
+ * Only one thread uses the codec at a time: the decoder thread while the stage keeps buffers
+ * for it, and otherwise the caller's thread during a pull. When upstream has to wait, a
+ * synchronous pull returns the data decompressed so far.
  */
 #include "decode/decode.h"
 
@@ -20,27 +20,31 @@
 #include "net/wakeup.h"
 
 enum {
-    THREADS_MAX = 4, /* of a codec                                                  */
-    KEEPS = 4,       /* one is filled, one is next, two wait to be handed down      */
+    THREADS_MAX = 4, /* Default limit on a codec's threads. */
+    KEEPS = 4,       /* One buffer being filled, one queued and two waiting for delivery. */
 };
 
 /*
- * Signatures, notes and padding behind the data are left out, as gzip -d and bzip2 -d do. They are
- * small, or zeros: more than this is rather a member whose head is damaged, and data would miss.
+ * Limit on ignored trailing data. Like gzip -d and bzip2 -d, we skip signatures and padding,
+ * which are small or all zeros. Anything larger is probably a member with a damaged header, and
+ * skipping it would lose data.
  */
 #define BEHIND_BYTES DC_MIB
 
-/* What tells that it is more than a signature: data follows the damage, or all of it is a DMG. */
+/*
+ * Byte patterns that make trailing data an error: they indicate more compressed data after
+ * damage, or a DMG.
+ */
 static const struct mark {
     const char *bytes;
     size_t len;
     enum dc_err_kind kind;
 } marks[] = {
     {DC_DMG_TRAILER, sizeof DC_DMG_TRAILER - 1, DC_UNSUPPORTED},
-    {"1AY&SY", 6, DC_CORRUPT},         /* the first block of a bzip2 stream                  */
-    {"\x1f\x8b\x08\0", 4, DC_CORRUPT}, /* a gzip member */
-    {"\x1f\x8b\x08\x08", 4, DC_CORRUPT}, /* one with a name */
-    {"\x1f\x8b\x08\x04", 4, DC_CORRUPT}, /* one of bgzip */
+    {"1AY&SY", 6, DC_CORRUPT},           /* The first block of a bzip2 stream. */
+    {"\x1f\x8b\x08\0", 4, DC_CORRUPT},   /* A gzip member. */
+    {"\x1f\x8b\x08\x08", 4, DC_CORRUPT}, /* A gzip member with a file name. */
+    {"\x1f\x8b\x08\x04", 4, DC_CORRUPT}, /* A bgzip member. */
 };
 
 struct out {
@@ -53,24 +57,26 @@ struct decode {
     const struct dc_codec *codec;
     struct dc_wakeup wakeup;
     struct dc_threads thread;
-    uint64_t out; /* bytes handed down             */
+    uint64_t out; /* Bytes delivered. */
 
-    /* Of the codec's user. */
-    void *state; /* the codec's */
+    /* Owned by whichever thread is running the codec. */
+    void *state; /* The codec's private state. */
     struct dc_memory_part window;
-    uint64_t used, made; /* bytes of both sides, for messages */
+    uint64_t used, made; /* Input and output byte counts, for error messages. */
     enum dc_codec_at where;
-    uint64_t behind;    /* bytes behind the data, from the first that is not zero */
-    uint8_t recent[16]; /* the last of those bytes */
-    bool full;          /* there was no more room: the codec may still hold something */
+    uint64_t behind;    /* Trailing bytes seen, not counting leading zeros. */
+    uint8_t recent[16]; /* The most recent trailing bytes. */
+    bool full;          /* The last step filled the output, so the codec may have more. */
 
-    struct input_queue input; /* its lock is for all below */
+    struct input_queue input; /* Its lock also protects the fields below. */
     struct out outs[KEEPS];
-    unsigned outs_at, n_outs, n_done; /* the oldest; kept; those of them that go back */
-    bool over;                        /* all is unpacked                              */
-    bool owner_waits, waits_for_idle; /* the loop waits; also for idle input buffers  */
+    /* Index of the oldest kept buffer, number kept, and number ready for delivery. */
+    unsigned outs_at, n_outs, n_done;
+    bool over; /* All input has been decompressed. */
+    /* Whether the caller is waiting, and whether a free input buffer should also wake it. */
+    bool owner_waits, waits_for_idle;
     bool quit;
-    struct dc_err err; /* of the thread */
+    struct dc_err err; /* Error from the decoder thread. */
 };
 
 static int said_where(const struct decode *d, const struct dc_codec_io *io, size_t in_before,
@@ -94,7 +100,7 @@ static const struct mark *find_mark(struct decode *d, const uint8_t *in, size_t 
     return NULL;
 }
 
-/* Take what is left of the input, and do nothing with it. */
+/* Skips trailing input. Fails if there is too much or if it contains a known signature. */
 static enum dc_codec_at skip_behind(struct decode *d, struct dc_codec_io *io,
                                     struct dc_err *err)
 {
@@ -141,19 +147,20 @@ static enum dc_codec_at run_codec(struct decode *d, struct dc_codec_io *io, stru
     return where;
 }
 
-/* Is there something to do: input, the end of it, or what the codec still holds? */
+/* Returns true if the codec has input, the end of input or pending output to process. */
 static bool may_step(const struct decode *d)
 {
     return d->input.len > 0 || d->input.ended || d->full;
 }
 
 /*
- * One step into out, or the end. With the lock, which is open while the codec works. True: an
- * input buffer is idle again.
+ * Runs one codec step. Call with the lock held, which is released while the codec runs. Returns
+ * true if an input buffer became free.
  */
 static bool unpack_step(struct decode *d, struct out *out, struct dc_err *err)
 {
-    static const uint8_t nothing[1]; /* libraries add to the pointer even of no bytes */
+    /* The libraries do pointer arithmetic even on empty input, so avoid NULL. */
+    static const uint8_t nothing[1];
     const struct input_queue_piece *p = input_queue_front(&d->input);
 
     d->over = !p && d->input.ended && !d->full &&
@@ -179,7 +186,10 @@ static struct out *out_at(struct decode *d, unsigned i)
     return &d->outs[(d->outs_at + i) % KEEPS];
 }
 
-/* The thread's part, with the lock: unpack until there is nothing to do. */
+/*
+ * Decompresses into the kept buffers until there is nothing to do. Runs in the decoder thread,
+ * with the lock held.
+ */
 static void unpack_ahead(struct decode *d)
 {
     while (!d->quit && !d->over && d->err.kind == DC_OK && d->n_done < d->n_outs &&
@@ -221,7 +231,10 @@ static void handed_down(struct decode *d, struct dc_span *span, size_t len)
     d->out += len;
 }
 
-/* With the lock: take the buffer that is borrowed; false: so many are not kept. */
+/*
+ * Keeps the caller's buffer for output, or returns false if the queue is full. The lock must be
+ * held.
+ */
 static bool out_add(struct decode *d, const struct dc_span *span)
 {
     if (d->n_outs == KEEPS)
@@ -231,7 +244,10 @@ static bool out_add(struct decode *d, const struct dc_span *span)
     return true;
 }
 
-/* With the lock: the oldest for the one that is borrowed, or why not. */
+/*
+ * Returns the oldest filled buffer in exchange for the caller's, or the stage's status if none
+ * is ready. The lock must be held.
+ */
 static enum dc_pull return_unpacked(struct decode *d, struct dc_span *span, bool kept,
                                     struct dc_err *err)
 {
@@ -273,14 +289,14 @@ static enum dc_pull pull_kept(struct decode *d, struct dc_span *span, struct dc_
     enum dc_pull got = return_unpacked(d, span, kept, err);
     d->waits_for_idle = fed == DC_PULL_SPAN;
     d->owner_waits = got == DC_PULL_WAIT;
-    if (d->owner_waits && d->waits_for_idle &&
-        d->input.n_idle > 0) /* since the thread has gone on */
+    /* The thread has freed an input buffer in the meantime. */
+    if (d->owner_waits && d->waits_for_idle && d->input.n_idle > 0)
         dc_wakeup_signal(&d->wakeup);
     dc_monitor_unlock(&d->input.monitor);
     return got;
 }
 
-/* With the lock: unpack what there is. */
+/* Decompresses the queued input synchronously. The lock must be held. */
 static void unpack_now(struct decode *d, struct out *out, struct dc_err *err)
 {
     while (out->have < out->span.cap && !d->over && err->kind == DC_OK && may_step(d))
@@ -292,7 +308,7 @@ static enum dc_pull pull_now(struct decode *d, struct dc_span *span, struct dc_e
     struct out out = {.span = *span};
     enum dc_pull fed = DC_PULL_SPAN;
 
-    assert(d->n_outs == 0); /* so the thread leaves all to us */
+    assert(d->n_outs == 0); /* Without kept buffers, the thread does not touch the codec. */
     while (fed == DC_PULL_SPAN && out.have < span->cap && err->kind == DC_OK && !d->over) {
         dc_monitor_lock(&d->input.monitor);
         unpack_now(d, &out, err);
@@ -300,7 +316,7 @@ static enum dc_pull pull_now(struct decode *d, struct dc_span *span, struct dc_e
         if (out.have < span->cap && err->kind == DC_OK && !d->over && !d->input.ended)
             fed = input_queue_fill(&d->input, err);
         if (fed == DC_PULL_END)
-            fed = DC_PULL_SPAN; /* the codec has to agree */
+            fed = DC_PULL_SPAN; /* The codec must still confirm that its data is complete. */
     }
     if (err->kind != DC_OK)
         return DC_PULL_FAIL;
@@ -326,7 +342,7 @@ void dc_decode_close(struct dc_stage *st)
         d->quit = true;
         dc_monitor_wake_one(&d->input.monitor);
         dc_monitor_unlock(&d->input.monitor);
-        dc_threads_join(&d->thread); /* a step takes milliseconds */
+        dc_threads_join(&d->thread); /* Quick, since a codec step takes milliseconds. */
     }
     dc_wakeup_close(&d->wakeup);
     d->codec->close(d->state);
@@ -344,8 +360,11 @@ static const struct {
 #else
     {"gzip", &dc_codec_gzip_zlib},
 #endif
-    {"zstd", &dc_codec_zstd},           {"xz", &dc_codec_xz}, {"bzip2", &dc_codec_bzip2},
-    {"deflate64", &dc_codec_deflate64}, /* has no magic: a zip names it */
+    {"zstd", &dc_codec_zstd},
+    {"xz", &dc_codec_xz},
+    {"bzip2", &dc_codec_bzip2},
+    /* Has no magic, and is only selected by a zip header. */
+    {"deflate64", &dc_codec_deflate64},
 };
 
 const struct dc_codec *dc_decode_find(const char *format)

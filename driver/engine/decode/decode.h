@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * decode/decode.h - stages that unpack what is compressed.
+ * decode/decode.h - decompression stages.
  *
- * Whatever follows the last frame or stream is refused, as is a source that ends before it; but
- * behind gzip and bzip2 data, up to 1 MiB and any zeros are left out, as their own tools do. Failures are DC_CORRUPT, and say at which byte; DC_UNSUPPORTED for what needs more memory
- * than there is, and says how much; and those of the stage above.
+ * Truncated input and trailing garbage are errors. After gzip and bzip2 data, however, zeros
+ * and up to 1 MiB of other bytes are ignored, as their own tools do. Pulls fail with DC_CORRUPT
+ * and the byte offset, with DC_UNSUPPORTED and the memory needed, or with an upstream error.
  *
- * Buffers that may be kept are unpacked into by a thread; what is borrowed for one pull alone, in that
- * pull.
+ * Buffers that the stage may keep are filled by a separate thread. Others are filled
+ * synchronously.
  */
 #pragma once
 #include <stdint.h>
@@ -19,31 +19,44 @@ struct dc_codec;
 struct dc_loop;
 
 struct dc_decode_options {
-    uint64_t memory_bytes;  /* all that it may use                                         */
-    uint64_t history_bytes; /* but so much where the head asks for it: xz -9 and zstd --long
-                               cannot be unpacked with less; 0: memory_bytes              */
-    uint64_t
-        parallel_bytes; /* ... or where it is faster: xz in blocks, side by side; 0: memory_bytes */
-    struct dc_memory_account *account; /* is asked for windows; NULL: nobody is */
-    unsigned threads;     /* where a format can use them; 0: one per processor, up to 4  */
-    struct dc_loop *loop; /* where waker runs; NULL, for tests: nobody is woken           */
+    uint64_t memory_bytes; /* Normal memory limit for the whole stage. */
+    /*
+     * Higher limit for input with a large window, such as xz -9 or zstd --long. 0 means
+     * `memory_bytes`.
+     */
+    uint64_t history_bytes;
+    /* Higher limit for decompressing xz blocks in parallel. 0 means `memory_bytes`. */
+    uint64_t parallel_bytes;
+    struct dc_memory_account *account; /* Charged for decompression windows. May be NULL. */
+    /* Threads for formats that can use them, or 0 for one per CPU (at most 4). */
+    unsigned threads;
+    struct dc_loop *loop; /* Runs `waker`. Tests may pass NULL to disable wakeups. */
     struct dc_waker waker;
 };
 
-/* How to unpack a format by the name that dc_format_recognise() gives it; NULL: it cannot. */
+/* Returns the codec for a format name from dc_format_recognise(), or NULL if there is none. */
 const struct dc_codec *dc_decode_find(const char *format);
 
-/* Stands on up and does not own it: dc_stage_close() of the top closes all. */
+/*
+ * Opens a stage that decompresses `up`. Calling dc_stage_close() on the last stage closes them
+ * all.
+ */
 int dc_decode_open(struct dc_stage *up, const struct dc_codec *codec,
                    const struct dc_decode_options *options, struct dc_stage **ret,
                    struct dc_err *err);
 
-/* The checksum of gzip and zip; it begins with 0. */
+/* Updates a CRC-32 as used by gzip and zip. The initial value is 0. */
 uint32_t dc_crc32_add(uint32_t crc, const void *data, size_t len);
-/* Whether a file with this head is zlib data, whose magic of two bytes alone says little: it has to unpack. */
+/*
+ * Returns true if `head` starts a zlib stream. Its two-byte magic is weak evidence, so this
+ * also tries to decompress it.
+ */
 bool dc_decode_is_zlib(const void *head, size_t len);
 
-/* The last 512 bytes of a DMG begin so; what stands before may be compressed data, or anything else. */
+/*
+ * Signature of a DMG's 512-byte trailer. The start of a DMG may look like ordinary compressed
+ * data.
+ */
 #define DC_DMG_TRAILER "koly\0\0\0\4\0\0\2\0"
 #define DC_DMG_REFUSAL                                                                        \
     "the source is a disk image of macOS (DMG); convert it with: qemu-img convert -f dmg -O " \

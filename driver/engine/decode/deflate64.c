@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * decode/deflate64.c - method 9 of zip, which Windows uses for files from 2 GB on. No library of ours reads it.
+ * decode/deflate64.c - decompresses zip method 9, which Windows uses for files of 2 GB or more.
+ * None of our libraries supports it.
  *
- * It is deflate (RFC 1951) with a window of 64 KiB: the distance codes 30 and 31 exist, and the length code 285 has 16
- * extra bits (APPNOTE 5.6). Each function takes all bits that it needs or none, so the input may pause anywhere.
+ * Deflate64 is deflate (RFC 1951) with a 64 KiB window: distance codes 30 and 31 are valid, and
+ * length code 285 has 16 extra bits (APPNOTE 5.6). Each function consumes either all the bits
+ * it needs or none, so the input may pause anywhere.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +23,10 @@ enum {
     CODE_LENGTHS = 19
 };
 
-/* By the next `bits` bits: the symbol, shifted by 4, and the length of its code. 0: no code begins so. */
+/*
+ * Huffman lookup table, indexed by the next `bits` input bits. An entry is (symbol << 4) | code
+ * length, or 0 for an invalid code.
+ */
 struct table {
     unsigned bits;
     uint16_t entry[1 << CODE_BITS];
@@ -46,10 +51,12 @@ struct deflate64 {
     bool last_block;
     uint64_t bits, made;
     unsigned n_bits;
-    unsigned left, distance; /* of a stored block, or of a copy */
+    /* Bytes left in the stored block or match, and the match distance. */
+    unsigned left, distance;
     unsigned n_literals, n_distances, n_code_lengths, n_read;
     uint8_t lengths[LITERALS + DISTANCES];
-    struct table literals, distances; /* the latter is for code lengths first */
+    /* `distances` first holds the table for the code lengths. */
+    struct table literals, distances;
     uint8_t window[WINDOW];
 };
 
@@ -64,7 +71,10 @@ static unsigned take_bits(struct deflate64 *d, unsigned n)
     return value;
 }
 
-/* RFC 1951, 3.2.2. False: more codes than there can be. */
+/*
+ * Builds a Huffman table (RFC 1951, section 3.2.2). Returns false if the code is
+ * oversubscribed.
+ */
 static bool build_table(struct table *t, const uint8_t *lengths, unsigned n)
 {
     unsigned code = 0;
@@ -91,7 +101,7 @@ static bool build_table(struct table *t, const uint8_t *lengths, unsigned n)
     return true;
 }
 
-/* The next symbol, and the bits of its code, which are not taken yet. */
+/* Looks up the next symbol and its code length, without consuming any bits. */
 static enum move peek_symbol(const struct deflate64 *d, const struct table *t, unsigned *ret,
                              unsigned *ret_bits)
 {
@@ -104,7 +114,9 @@ static enum move peek_symbol(const struct deflate64 *d, const struct table *t, u
     return d->n_bits < *ret_bits ? PAUSED : MOVED;
 }
 
-/* A code and the extra bits behind it, whose value is added to *value. */
+/*
+ * Consumes a code and adds its extra bits to `*value`. Returns false if more input is needed.
+ */
 static bool take_code(struct deflate64 *d, unsigned code_bits, unsigned extra, unsigned *value)
 {
     if (d->n_bits < code_bits + extra)
@@ -120,7 +132,7 @@ static enum move go_to(struct deflate64 *d, enum at at)
     return MOVED;
 }
 
-/* --- Heads of blocks --- */
+/* --- Block headers --- */
 
 static enum move build_tables(struct deflate64 *d)
 {
@@ -145,7 +157,7 @@ static enum move read_block(struct deflate64 *d)
     }
     if (type != 1)
         return type == 2 ? go_to(d, AT_COUNTS) : BROKEN;
-    d->n_literals = LITERALS; /* RFC 1951, 3.2.6: the fixed codes */
+    d->n_literals = LITERALS; /* Fixed Huffman codes (RFC 1951, section 3.2.6). */
     d->n_distances = DISTANCES;
     memset(d->lengths, 8, LITERALS);
     memset(d->lengths + 144, 9, 256 - 144);
@@ -190,7 +202,10 @@ static enum move read_code_length(struct deflate64 *d)
     return MOVED;
 }
 
-/* RFC 1951, 3.2.7: 16 repeats the length before, 17 and 18 repeat zero. */
+/*
+ * Reads a code length. Symbol 16 repeats the previous length, and 17 and 18 repeat zero (RFC
+ * 1951, section 3.2.7).
+ */
 static enum move read_length(struct deflate64 *d)
 {
     const unsigned all = d->n_literals + d->n_distances;
@@ -231,7 +246,10 @@ static enum move read_stored(struct deflate64 *d, struct dc_codec_io *io)
     return MOVED;
 }
 
-/* RFC 1951, 3.2.5: four lengths for each number of extra bits. */
+/*
+ * Reads a literal or match length. There are four length codes per number of extra bits (RFC
+ * 1951, section 3.2.5).
+ */
 static enum move read_symbol(struct deflate64 *d, struct dc_codec_io *io)
 {
     unsigned symbol, bits;
@@ -253,7 +271,7 @@ static enum move read_symbol(struct deflate64 *d, struct dc_codec_io *io)
     return take_code(d, bits, extra, &d->left) ? go_to(d, AT_DISTANCE) : PAUSED;
 }
 
-/* And two distances. */
+/* Reads a match distance. There are two distance codes per number of extra bits. */
 static enum move read_distance(struct deflate64 *d)
 {
     unsigned symbol, bits;

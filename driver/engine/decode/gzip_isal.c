@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * decode/gzip_isal.c - gzip with Intel's ISA-L. RFC 1952.
+ * decode/gzip_isal.c - decompresses gzip (RFC 1952) with Intel's ISA-L.
  *
- * ISA-L checks header and trailer of one member; that there may be more, and that the input must
- * not end before the trailer, is our business. Headers are read by a call of their own, which
- * keeps its place in a struct of ours: inside isal_inflate() that struct is a local.
+ * ISA-L checks the header and trailer of one member. This file handles multiple members and
+ * truncated input. Headers are parsed by a separate call with persistent state, because
+ * isal_inflate() keeps that state in a local variable and loses it between calls.
  */
 #include <stdint.h>
 #include <stdlib.h>
@@ -20,8 +20,8 @@ struct gzip {
     struct inflate_state s;
     struct isal_gzip_header header;
     enum { GZIP_BETWEEN, GZIP_HEADER, GZIP_BODY } at;
-    uint64_t members;      /* that have ended                                */
-    struct gzip_seen seen; /* of the next one's magic, while BETWEEN */
+    uint64_t members;      /* Members completed. */
+    struct gzip_seen seen; /* Progress in matching the next member's magic. */
 };
 
 static int gzip_open(const struct dc_codec_room *room, void **ret, struct dc_err *err)
@@ -46,7 +46,10 @@ static void member_begin(struct gzip *g)
     g->at = GZIP_HEADER;
 }
 
-/* The first has to be one; the magic of those that follow was looked at, and has to be told. */
+/*
+ * Starts the next member, if any. After the first member, gzip_next() consumes the magic, so it
+ * is replayed to the library.
+ */
 static enum dc_codec_at member_next(struct gzip *g, struct dc_codec_io *io, struct dc_err *err)
 {
     static uint8_t magic[] = GZIP_MAGIC;
@@ -62,7 +65,8 @@ static enum dc_codec_at member_next(struct gzip *g, struct dc_codec_io *io, stru
     if (g->members > 0) {
         g->s.next_in = magic;
         g->s.avail_in = GZIP_MAGIC_BYTES;
-        (void)isal_read_gzip_header(&g->s, &g->header); /* it waits for the third byte */
+        /* Always returns "more input needed". */
+        (void)isal_read_gzip_header(&g->s, &g->header);
     }
     return DC_CODEC_INSIDE;
 }
@@ -92,7 +96,7 @@ static enum dc_codec_at gzip_step(void *codec, struct dc_codec_io *io, struct dc
 
     uint32_t in = (uint32_t)DC_MIN(io->in_left, UINT32_MAX);
     uint32_t out = (uint32_t)DC_MIN(io->out_left, UINT32_MAX);
-    g->s.next_in = (uint8_t *)(uintptr_t)io->in; /* never written */
+    g->s.next_in = (uint8_t *)(uintptr_t)io->in; /* ISA-L does not modify the input. */
     g->s.avail_in = in;
     g->s.next_out = io->out;
     g->s.avail_out = out;

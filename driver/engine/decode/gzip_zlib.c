@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * decode/gzip_zlib.c - gzip where ISA-L does not exist. RFC 1952.
+ * decode/gzip_zlib.c - decompresses gzip (RFC 1952) with zlib, for builds without ISA-L.
  *
- * zlib checks header and trailer of one member; that there may be more is our business.
+ * zlib checks the header and trailer of one member. This file handles multiple members.
  */
 #include <assert.h>
 #include <limits.h>
@@ -14,9 +14,9 @@
 #include "decant/cleanup.h"
 #include "decode/codec.h"
 
-/* --- Does another gzip member follow? --- */
+/* --- Detecting another gzip member --- */
 
-enum { METHOD_DEFLATE = 8 }; /* the third byte */
+enum { METHOD_DEFLATE = 8 }; /* The third byte of a gzip header. */
 
 enum gzip_next gzip_next(struct gzip_seen *seen, struct dc_codec_io *io)
 {
@@ -40,14 +40,14 @@ enum gzip_next gzip_next(struct gzip_seen *seen, struct dc_codec_io *io)
 
 /* --- zlib --- */
 
-/* "Memory usage" of zconf.h: 44 KiB to inflate, and the state itself. */
+/* Inflate needs 44 KiB (see "Memory usage" in zconf.h), plus our own state. */
 #define NEEDS (48 * DC_KIB)
 
 struct gzip {
     z_stream z;
-    uint64_t members;      /* that have ended */
-    bool begun;            /* the next one    */
-    struct gzip_seen seen; /* of its magic, until then */
+    uint64_t members;      /* Members completed. */
+    bool begun;            /* A member is being decompressed. */
+    struct gzip_seen seen; /* Progress in matching the next member's magic. */
 };
 
 static int gzip_open(const struct dc_codec_room *room, void **ret, struct dc_err *err)
@@ -58,7 +58,8 @@ static int gzip_open(const struct dc_codec_room *room, void **ret, struct dc_err
         return dc_fail(err, DC_UNSUPPORTED, 0,
                        "gzip needs %llu bytes of memory and has %llu; " DC_MORE_MEMORY, NEEDS,
                        (unsigned long long)room->memory);
-    if (!g || inflateInit2(&g->z, MAX_WBITS + 16) != Z_OK) /* +16: gzip and nothing else */
+    /* Adding 16 selects the gzip format. */
+    if (!g || inflateInit2(&g->z, MAX_WBITS + 16) != Z_OK)
         return dc_fail(err, DC_NO_MEMORY, 0, "gzip decoder");
     *ret = dc_steal(g);
     return 0;
@@ -75,7 +76,10 @@ static enum dc_codec_at gzip_fail(const struct gzip *g, int rc, struct dc_err *e
     return DC_CODEC_FAIL;
 }
 
-/* The first has to be one; the magic of those that follow was looked at, and has to be told. */
+/*
+ * Starts the next member, if any. After the first member, gzip_next() consumes the magic, so it
+ * is replayed to the library.
+ */
 static enum dc_codec_at member_next(struct gzip *g, struct dc_codec_io *io, struct dc_err *err)
 {
     static const uint8_t magic[] = GZIP_MAGIC;
@@ -90,9 +94,9 @@ static enum dc_codec_at member_next(struct gzip *g, struct dc_codec_io *io, stru
         return next == GZIP_NEXT_NONE ? DC_CODEC_BEHIND : DC_CODEC_BETWEEN;
     rc = inflateReset(&g->z);
     if (rc == Z_OK && g->members > 0) {
-        g->z.next_in = (Bytef *)(uintptr_t)magic; /* never written */
+        g->z.next_in = (Bytef *)(uintptr_t)magic; /* zlib does not modify the input. */
         g->z.avail_in = GZIP_MAGIC_BYTES;
-        g->z.next_out = io->out; /* not used: there is no room */
+        g->z.next_out = io->out; /* Unused, since `avail_out` is 0. */
         g->z.avail_out = 0;
         rc = inflate(&g->z, Z_NO_FLUSH);
     }
@@ -114,7 +118,7 @@ static enum dc_codec_at gzip_step(void *codec, struct dc_codec_io *io, struct dc
     }
 
     uInt in = (uInt)DC_MIN(io->in_left, UINT_MAX), out = (uInt)DC_MIN(io->out_left, UINT_MAX);
-    g->z.next_in = (Bytef *)(uintptr_t)io->in; /* not const unless asked for; never written */
+    g->z.next_in = (Bytef *)(uintptr_t)io->in; /* zlib does not modify the input. */
     g->z.avail_in = in;
     g->z.next_out = io->out;
     g->z.avail_out = out;
@@ -129,7 +133,8 @@ static enum dc_codec_at gzip_step(void *codec, struct dc_codec_io *io, struct dc
         g->begun = false;
         return DC_CODEC_BETWEEN;
     }
-    if (rc != Z_OK && rc != Z_BUF_ERROR) /* BUF_ERROR: one side is used up */
+    /* Z_BUF_ERROR only means that the input or output is exhausted. */
+    if (rc != Z_OK && rc != Z_BUF_ERROR)
         return gzip_fail(g, rc, err);
     return DC_CODEC_INSIDE;
 }
@@ -139,7 +144,7 @@ static void gzip_close(void *codec)
     struct gzip *g = codec;
 
     if (g)
-        (void)inflateEnd(&g->z); /* fails for a state that is none */
+        (void)inflateEnd(&g->z); /* Fails only for an invalid state. */
     free(g);
 }
 

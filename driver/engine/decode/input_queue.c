@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* decode/input_queue.c - compressed bytes between the stage above and the one that unpacks them. */
+/* decode/input_queue.c - queues input between an upstream stage and a decoder. */
 #include "decode/input_queue.h"
 
 #include <assert.h>
@@ -8,15 +8,18 @@
 
 #include "base/num.h"
 
-/* Large enough that a call of a library is worth it, small enough for the cache. */
+/* Large enough to amortize a library call, and small enough for the CPU cache. */
 #define PIECE_BYTES (128 * DC_KIB)
 #define PIECE_LEAST 512
-/* Below it, keeping buffers costs more than copying. */
+/* For smaller buffers, lending them upstream costs more than copying. */
 #define PIECE_TO_KEEP (4 * DC_KIB)
-/* A small budget is for windows first. */
+/* Use only 1/16 of the memory, since the decompression window needs it more. */
 #define SHARE      16
 #define BYTES_MOST DC_MIB
-/* More than the stage above may keep: one is being used, one is next, one is borrowed meanwhile. */
+/*
+ * Buffers beyond those that upstream may keep: one in use, one queued and one for the current
+ * pull.
+ */
 enum { MORE = 3 };
 
 int input_queue_init(struct input_queue *f, struct dc_stage *up, uint64_t memory,
@@ -36,7 +39,8 @@ int input_queue_init(struct input_queue *f, struct dc_stage *up, uint64_t memory
     f->bytes = malloc(f->n * f->size);
     f->idle = calloc(f->n, sizeof *f->idle);
     f->queue = calloc(f->n, sizeof *f->queue);
-    if (!f->bytes || !f->idle || !f->queue) /* input_queue_done() comes in any case */
+    /* The caller frees these with input_queue_done(). */
+    if (!f->bytes || !f->idle || !f->queue)
         return dc_fail(err, DC_NO_MEMORY, 0, "decoder");
     for (unsigned i = 0; i < f->n; i++)
         f->idle[f->n_idle++] = f->bytes + i * f->size;
@@ -75,7 +79,7 @@ static void idle_give(struct input_queue *f, uint8_t *buf, bool ended)
 static void queue_add(struct input_queue *f, const struct dc_span *span)
 {
     assert(span->len <= span->cap);
-    if (span->kind == DC_SPAN_ZERO) /* a file with holes that claims to be compressed */
+    if (span->kind == DC_SPAN_ZERO) /* A compressed file may be sparse too. */
         memset(span->buf, 0, (size_t)span->len);
     dc_monitor_lock(&f->monitor);
     f->queue[(f->at + f->len) % f->n] = (struct input_queue_piece){
@@ -89,7 +93,7 @@ enum dc_pull input_queue_fill(struct input_queue *f, struct dc_err *err)
 {
     uint8_t *buf;
 
-    /* As often as there are buffers: those that come back meanwhile have to wait a turn. */
+    /* Bound the loop. Buffers freed in the meantime wait for the next call. */
     for (unsigned i = 0; i < f->n && (buf = idle_take(f)); i++) {
         struct dc_span span = {.buf = buf, .cap = f->size, .keep = f->keep};
         enum dc_pull got = dc_stage_pull(f->up, &span, err);

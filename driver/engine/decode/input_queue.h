@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * decode/input_queue.h - compressed bytes between the stage above and the one that unpacks them.
+ * decode/input_queue.h - queues input between an upstream stage and a decoder.
  *
- * A few buffers: idle, borrowed by the stage above, or full and in the queue. The loop's thread fills
- * the queue, whoever unpacks uses it up; its monitor stands between the two.
+ * Each buffer is idle, lent upstream, or full and queued. The event loop's thread fills the
+ * queue and the decoder drains it, synchronized by the monitor.
  */
 #pragma once
 #include <stdbool.h>
@@ -14,35 +14,41 @@
 
 struct input_queue {
     struct dc_stage *up;
-    struct dc_monitor
-        monitor;    /* of all below, and of the decoder's own; held for counting alone */
-    uint8_t *bytes; /* all buffers */
-    size_t size;    /* of one, bytes */
+    /*
+     * Protects the fields below and the decoder's shared state. Never held while processing
+     * data.
+     */
+    struct dc_monitor monitor;
+    uint8_t *bytes; /* Memory for all buffers. */
+    size_t size;    /* Size of one buffer. */
     uint8_t **idle;
     struct input_queue_piece {
         const uint8_t *data;
         size_t len, used;
         uint8_t *buf;
-    } * queue; /* a ring of n */
+    } * queue; /* Ring with `n` entries. */
     unsigned n, n_idle, at, len;
-    bool keep;  /* may be kept */
-    bool ended; /* nothing is added any more */
+    bool keep;  /* Upstream may keep the buffers. */
+    bool ended; /* Upstream has ended. */
 };
 
-/* Some of memory bytes. *ret_taken: how many. */
+/*
+ * Allocates buffers from a small share of `memory`, and stores their total size in
+ * `*ret_taken`.
+ */
 int input_queue_init(struct input_queue *f, struct dc_stage *up, uint64_t memory,
                      uint64_t *ret_taken, struct dc_err *err);
-void input_queue_done(struct input_queue *f); /* also when it was never made */
+void input_queue_done(struct input_queue *f); /* Accepts a zeroed struct. */
 
 /*
- * The loop's thread, without the lock: pull until all buffers are borrowed or full. WAIT: the stage
- * above will wake; SPAN: it would take more buffers; END; FAIL.
+ * Pulls from upstream into the idle buffers. Call on the event loop's thread, without the lock.
+ * Returns DC_PULL_SPAN if it ran out of buffers, and otherwise upstream's status.
  */
 enum dc_pull input_queue_fill(struct input_queue *f, struct dc_err *err);
 
-/* With the lock: the oldest bytes, NULL: none; what input_queue_use() says is used goes. */
+/* Returns the oldest queued input without consuming it, or NULL. The lock must be held. */
 const struct input_queue_piece *input_queue_front(const struct input_queue *f);
-/* True: a buffer is idle again. */
+/* Consumes `n` bytes of the oldest input. Returns true if that freed its buffer. */
 bool input_queue_use(struct input_queue *f, size_t n);
-/* With the lock: behind the front piece (or at all, when there is none) comes nothing. */
+/* Returns true if no input will follow the front buffer. The lock must be held. */
 bool input_queue_is_last(const struct input_queue *f);

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * decode/tar_reader.c - the entries of a tar archive whose bytes come in pieces: headers, numbers and holes.
- */
+/* decode/tar_reader.c - parses tar headers, extended headers and sparse maps. */
 #include "decode/tar_reader.h"
 
 #include <stdbool.h>
@@ -12,11 +10,11 @@
 
 #include "base/num.h"
 
-/* --- The numbers in headers of a tar --- */
+/* --- Numeric fields --- */
 
 /*
- * Octal digits, or GNU's binary form for what does not fit. False: neither, or below zero.
- * Octal digits; GNU's binary form has the first bit set.
+ * Parses an octal field, or GNU's binary form if the top bit is set. Returns false if it is
+ * invalid or negative.
  */
 static bool tar_number(const unsigned char *field, size_t len, uint64_t *ret)
 {
@@ -31,7 +29,7 @@ static bool tar_number(const unsigned char *field, size_t len, uint64_t *ret)
             n = n << 8 | field[i];
         }
         *ret = n;
-        return !(field[0] & 0x40); /* below zero */
+        return !(field[0] & 0x40); /* Reject negative numbers. */
     }
     while (i < len && field[i] == ' ')
         i++;
@@ -41,9 +39,12 @@ static bool tar_number(const unsigned char *field, size_t len, uint64_t *ret)
     return i == len || field[i] == ' ' || field[i] == '\0';
 }
 
-/* --- The four ways in which a tar tells of holes --- */
+/* --- Sparse maps --- */
 
-/* Of the old format: pairs of 12 bytes each, in the header and in the blocks behind it. */
+/*
+ * Layout of the old GNU format: offset and length pairs of 12-byte fields, in the header and in
+ * extension blocks.
+ */
 enum {
     AT_PAIRS = 386,
     PAIRS = 4,
@@ -62,7 +63,7 @@ static int damaged(struct dc_err *err)
 static int add_extent(struct dc_tar_sparse *s, uint64_t off, uint64_t len, struct dc_err *err)
 {
     if (len == 0)
-        return 0; /* so a hole at the end is told */
+        return 0; /* An empty extent only marks a trailing hole. */
     if (s->n == DC_TAR_EXTENTS)
         return dc_fail(
             err, DC_UNSUPPORTED, 0,
@@ -81,7 +82,7 @@ static int add_extent(struct dc_tar_sparse *s, uint64_t off, uint64_t len, struc
     return 0;
 }
 
-/* --- The old format --- */
+/* --- The old GNU format --- */
 
 static int add_pairs(struct dc_tar_sparse *s, const unsigned char *at, size_t n,
                      struct dc_err *err)
@@ -114,9 +115,9 @@ int dc_tar_sparse_more(struct dc_tar_sparse *s, const unsigned char block[512], 
     return add_pairs(s, block, MORE_PAIRS, err);
 }
 
-/* --- pax --- */
+/* --- The pax formats --- */
 
-/* A number and the character behind it. */
+/* Parses a decimal number. Returns a pointer past it, or NULL if it is missing or overflows. */
 static const char *take_number(const char *at, uint64_t *ret)
 {
     uint64_t n = 0;
@@ -130,7 +131,7 @@ static const char *take_number(const char *at, uint64_t *ret)
     return at > begin ? at : NULL;
 }
 
-/* 0.1: "OFFSET,LENGTH,OFFSET,LENGTH". */
+/* Parses a format 0.1 map: "OFFSET,LENGTH,OFFSET,LENGTH". */
 static int add_list(struct dc_tar_sparse *s, const char *at, struct dc_err *err)
 {
     while (*at && *at != '\n') {
@@ -170,12 +171,16 @@ int dc_tar_sparse_record(struct dc_tar_sparse *s, const char *name, const char *
         s->kind = DC_TAR_SPARSE_CONTENT;
     if (strncmp(name, "size=", 5) == 0 || strncmp(name, "realsize=", 9) == 0)
         s->bytes = n;
-    if (strncmp(name, "offset=", 7) == 0) /* 0.0: one after the other */
+    /* Format 0.0 alternates offset and numbytes records. */
+    if (strncmp(name, "offset=", 7) == 0)
         s->off = n;
     return strncmp(name, "numbytes=", 9) == 0 ? add_extent(s, s->off, n, err) : 0;
 }
 
-/* Numbers, each with a line of its own: how many pairs, and then these. */
+/*
+ * Handles one line of a format 1.0 map: first the extent count, then alternating offsets and
+ * lengths.
+ */
 static int use_number(struct dc_tar_sparse *s, struct dc_err *err)
 {
     uint64_t n = s->number;
@@ -226,11 +231,14 @@ int dc_tar_sparse_check(const struct dc_tar_sparse *s, uint64_t stored, struct d
     for (size_t i = 0; i < s->n; i++) {
         const struct dc_tar_extent *e = &s->data[i];
 
-        /* GNU tar fills up each piece to a block and libarchive does not: nobody makes such. */
+        /*
+         * Reject unaligned extents before the last. GNU tar and libarchive disagree on their
+         * padding, and no tool writes them.
+         */
         if (e->off < end || !dc_add(e->off, e->len, &end) ||
             (i + 1 < s->n && e->len % 512 != 0))
             return damaged(err);
-        sum += e->len; /* no more than end */
+        sum += e->len; /* Cannot overflow, since it never exceeds `end`. */
     }
     return end <= s->bytes && s->bytes <= INT64_MAX && sum == stored ? 0 : damaged(err);
 }
@@ -241,11 +249,12 @@ void dc_tar_sparse_done(struct dc_tar_sparse *s)
     *s = (struct dc_tar_sparse){0};
 }
 
-/* --- Headers of 512 bytes, and the headers for what has no room in them --- */
+/* --- Header blocks --- */
 
-#define TEXT_MAX (64 * DC_KIB) /* of a pax header or a long name: both hold a few paths */
+/* Limit for a pax header or long name, which holds a few paths at most. */
+#define TEXT_MAX (64 * DC_KIB)
 
-/* Where fields stand in a header: offset and length. */
+/* Offset and length of each header field. */
 enum {
     AT_NAME = 0,
     NAME = 100,
@@ -261,7 +270,10 @@ enum {
     PREFIX = 155,
 };
 
-/* The sum of all bytes, with blanks in place of the sum; some old tools add signed ones. */
+/*
+ * Verifies the header checksum, counting its own field as spaces. Some old tools sum signed
+ * bytes.
+ */
 static bool has_right_sum(const unsigned char *block)
 {
     uint64_t wanted = 0;
@@ -308,9 +320,9 @@ static enum dc_tar_type type_of(char flag, const char *path)
     return flag == '1' || flag == '2' ? DC_TAR_LINK : DC_TAR_OTHER;
 }
 
-/* --- Headers whose content is about the next entry --- */
+/* --- Extended headers --- */
 
-/* "LENGTH KEY=VALUE\n", as often as there are. */
+/* Parses a pax header's records, each of the form "LENGTH KEY=VALUE\n". */
 static int take_records(struct dc_tar *t, struct dc_err *err)
 {
     const char *at = t->text, *end = t->text + t->n_text;
@@ -324,7 +336,8 @@ static int take_records(struct dc_tar *t, struct dc_err *err)
             return dc_fail(err, DC_CORRUPT, 0, "the tar has a pax header that is damaged");
         size_t n = (size_t)(at + len - 1 - ++value);
         bool is_sparse = strncmp(key, " GNU.sparse.", 12) == 0;
-        bool is_name = strncmp(key, " GNU.sparse.name=", 17) == 0; /* path is a made-up one */
+        /* Overrides "path", which is synthetic for sparse files. */
+        bool is_name = strncmp(key, " GNU.sparse.name=", 17) == 0;
         bool is_path = is_name || (strncmp(key, " path=", 6) == 0 && !t->has_name);
         if (is_path && n >= sizeof t->path)
             return dc_fail(err, DC_UNSUPPORTED, 0, "the tar has a name of %zu bytes", n);
@@ -380,7 +393,7 @@ static int refuse_sparse(const struct dc_tar *t, struct dc_err *err)
                    t->path);
 }
 
-/* All that a header can tell is there; *ret_entry: that is all of the entry. */
+/* Starts an entry. Sets `*ret_entry` unless more of its sparse map has to be read first. */
 static int entry_begin(struct dc_tar *t, char flag, bool *ret_entry, struct dc_err *err)
 {
     bool more = t->sparse.kind == DC_TAR_SPARSE_CONTENT;
@@ -399,7 +412,7 @@ static int entry_begin(struct dc_tar *t, char flag, bool *ret_entry, struct dc_e
                : dc_tar_sparse_check(&t->sparse, t->left, err);
 }
 
-/* A block that tells of the holes of the entry. */
+/* Parses one more block of the entry's sparse map. */
 static int mapping_use(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
 {
     bool more = false, content = t->sparse.kind == DC_TAR_SPARSE_CONTENT;
@@ -415,14 +428,17 @@ static int mapping_use(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
     return more ? 0 : dc_tar_sparse_check(&t->sparse, t->left, err);
 }
 
-/* *ret_entry: it is one of a file, not one about the next. */
+/*
+ * Parses a header block. Sets `*ret_entry` if it completes an entry, as opposed to an extended
+ * header.
+ */
 static int header_use(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
 {
     char flag = (char)t->block[AT_TYPE];
     uint64_t size = 0, mode = 0;
 
     if (dc_all_zero(t->block, sizeof t->block)) {
-        t->ended = true; /* what is behind is padding */
+        t->ended = true; /* Everything after the end marker is ignored. */
         return 0;
     }
     if (!has_right_sum(t->block) || !tar_number(t->block + AT_SIZE, SIZE, &size))
@@ -443,12 +459,13 @@ static int header_use(struct dc_tar *t, bool *ret_entry, struct dc_err *err)
         take_path(t);
     t->type = type_of(flag, t->path);
     t->is_executable = tar_number(t->block + AT_MODE, MODE, &mode) && (mode & 0100);
+    /* Links and directories have no content, whatever their size field says. */
     if (t->type != DC_TAR_FILE && t->type != DC_TAR_OTHER)
-        t->left = t->padding = 0; /* links may tell a size, and have no content */
+        t->left = t->padding = 0;
     return entry_begin(t, flag, ret_entry, err);
 }
 
-/* What was said of the last entry does not hold for the next one. */
+/* Clears the previous entry's path, size and sparse map. */
 static void entry_forget(struct dc_tar *t)
 {
     if (!t->shown)
@@ -458,7 +475,9 @@ static void entry_forget(struct dc_tar *t)
     dc_tar_sparse_done(&t->sparse);
 }
 
-/* Content that nobody wants, or that of a header. */
+/*
+ * Skips unread content and padding, or collects an extended header. Returns the bytes consumed.
+ */
 static size_t content_skip(struct dc_tar *t, const char *data, size_t len)
 {
     size_t n = (size_t)DC_MIN(t->left, (uint64_t)len);

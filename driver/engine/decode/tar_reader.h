@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * decode/tar_reader.h - the entries of a tar archive whose bytes come in pieces. Pure: no byte is read
- * twice, none is waited for, and the content of an entry goes wherever the caller wants it.
+ * decode/tar_reader.h - an incremental tar parser. It does no I/O, accepts input in pieces of
+ * any size, and leaves each entry's content to the caller.
  *
- * POSIX.1-2017 pax, "ustar Interchange Format" and "pax Header"; GNU's long names and numbers.
+ * Supports POSIX.1-2017 ("ustar Interchange Format" and "pax Header"), and GNU's long names and
+ * large numbers.
  */
 #pragma once
 #include <stdbool.h>
@@ -13,51 +14,59 @@
 #include "decant/err.h"
 
 /*
- * Of a sparse entry of a tar, which bytes are stored, and where they belong. Pure.
- *
- * GNU tar's manual, "Storing Sparse Files": the old format (type S, which Google Cloud asks for) and the pax
- * formats 0.0, 0.1 and 1.0; libarchive and busybox write the same.
+ * Sparse entries. See "Storing Sparse Files" in the GNU tar manual. Both the old GNU format
+ * (type S, which Google Cloud requires) and the pax formats 0.0, 0.1 and 1.0 are supported.
+ * libarchive and BusyBox use the same formats.
  */
 
-/* Of 1 TiB with a hole in each MiB. 16 bytes each. */
+/* Maximum extents per file, at 16 bytes each. Enough for 1 TiB with a hole in every MiB. */
 #define DC_TAR_EXTENTS (1u << 20)
 
 struct dc_tar_extent {
-    uint64_t off, len; /* bytes of the file */
+    uint64_t off, len; /* Range within the unpacked file. */
 };
 
 struct dc_tar_sparse {
-    struct dc_tar_extent *data; /* in rising order, and so they are stored; malloc'ed */
+    /* Data extents in ascending order, as stored in the archive. Owned. */
+    struct dc_tar_extent *data;
     size_t n;
-    uint64_t bytes; /* of the file, with its holes */
+    uint64_t bytes; /* File size, including holes. */
 
-    /* --- the reader's own --- */
+    /* --- Parser state --- */
     size_t cap;
     enum {
         DC_TAR_DENSE,
-        DC_TAR_SPARSE,         /* its map stands in headers                        */
-        DC_TAR_SPARSE_CONTENT, /* in front of its content: pax format 1.0          */
+        DC_TAR_SPARSE,         /* The sparse map is in the headers. */
+        DC_TAR_SPARSE_CONTENT, /* The sparse map precedes the content (pax format 1.0). */
     } kind;
-    uint64_t number, wanted,
-        off;          /* SPARSE_CONTENT: the number begun; of extents; of the next */
-    unsigned numbers; /* that have been read                                */
+    /* The number being parsed, the total extent count, and the next extent's offset. */
+    uint64_t number, wanted, off;
+    unsigned numbers; /* Numbers parsed so far. */
     bool digits;
 };
 
-/* The header of an entry of type S; *ret_more: the next block is a part of it. */
+/*
+ * Parses the header of a type S entry. Sets `*ret_more` if the map continues in the next block.
+ */
 int dc_tar_sparse_header(struct dc_tar_sparse *s, const unsigned char block[512],
                          bool *ret_more, struct dc_err *err);
 int dc_tar_sparse_more(struct dc_tar_sparse *s, const unsigned char block[512], bool *ret_more,
                        struct dc_err *err);
-/* "GNU.sparse.KEY=VALUE\n" of a pax header: name is KEY=, value what follows. */
+/*
+ * Parses the pax record "GNU.sparse.KEY=VALUE". `name` points to "KEY=" and `value` to what
+ * follows.
+ */
 int dc_tar_sparse_record(struct dc_tar_sparse *s, const char *name, const char *value,
                          struct dc_err *err);
-/* The first blocks of the content, where the map is there. */
+/*
+ * Parses one block of a sparse map that precedes the content. Sets `*ret_more` if it continues.
+ */
 int dc_tar_sparse_content(struct dc_tar_sparse *s, const unsigned char block[512],
                           bool *ret_more, struct dc_err *err);
-/* Once all of the map is there: does it go with the bytes that are stored? */
+/* Checks the complete sparse map against the number of stored bytes. */
 int dc_tar_sparse_check(const struct dc_tar_sparse *s, uint64_t stored, struct dc_err *err);
-void dc_tar_sparse_done(struct dc_tar_sparse *s); /* a zeroed one is a new one */
+/* Frees the map and zeroes the struct, which makes it ready for reuse. */
+void dc_tar_sparse_done(struct dc_tar_sparse *s);
 
 /* --- The entries --- */
 
@@ -67,44 +76,46 @@ void dc_tar_sparse_done(struct dc_tar_sparse *s); /* a zeroed one is a new one *
 enum dc_tar_type { DC_TAR_FILE, DC_TAR_DIRECTORY, DC_TAR_LINK, DC_TAR_OTHER };
 
 enum dc_tar_event {
-    DC_TAR_MORE,  /* all bytes are used: go on with the next ones      */
-    DC_TAR_ENTRY, /* path, type and left are of another entry          */
+    DC_TAR_MORE,  /* All input is consumed. */
+    DC_TAR_ENTRY, /* `path`, `type` and `left` describe a new entry. */
     DC_TAR_FAIL,
 };
 
 struct dc_tar {
-    char path[DC_TAR_PATH]; /* as it stands there */
+    char path[DC_TAR_PATH]; /* As stored in the archive, not sanitized. */
     enum dc_tar_type type;
-    bool is_executable; /* for its owner */
-    uint64_t
-        left; /* bytes of its content that are still to come; whoever takes some subtracts them */
-    bool takes_sparse; /* set by the caller: it knows what to do with such entries       */
-    struct dc_tar_sparse sparse; /* of the entry: kind is DENSE, or its holes are not stored */
+    bool is_executable; /* The owner's execute bit is set. */
+    /* Content bytes remaining. A caller that reads content must subtract it here. */
+    uint64_t left;
+    bool takes_sparse; /* Set by callers that support sparse entries. */
+    /* The entry's sparse map. Its kind is DC_TAR_DENSE for ordinary files. */
+    struct dc_tar_sparse sparse;
 
-    /* --- the reader's own --- */
+    /* --- Parser state --- */
     unsigned char block[DC_TAR_BLOCK];
-    size_t have;      /* bytes of block                                        */
-    uint64_t padding; /* behind the content, to the next header                 */
-    uint64_t size;    /* of the next entry, told by a pax header                */
+    size_t have;      /* Bytes in `block`. */
+    uint64_t padding; /* Padding left between the content and the next header. */
+    uint64_t size;    /* Size of the next entry, from a pax header. */
     bool has_size, has_name, ended;
-    bool padded;   /* some of the padding has come                            */
-    bool mapping;  /* the next block tells more of the holes of the entry     */
-    bool shown;    /* path and type are of an entry that the caller knows  */
-    char kind;     /* of the header whose content is being collected; 0: none */
-    char *text;    /* that content; malloc'ed                              */
-    size_t n_text; /* bytes that it has                                    */
+    bool padded;   /* Some padding has been read. */
+    bool mapping;  /* The next block continues the sparse map. */
+    bool shown;    /* The current entry has been reported to the caller. */
+    char kind;     /* Type flag of the extended header being read, or 0. */
+    char *text;    /* Content of the extended header. Owned. */
+    size_t n_text; /* Length of `text`. */
 };
 
 /*
- * Use up bytes from data until there is news; *ret_used: how many. What is left of an entry is skipped when the
- * next call comes. DC_CORRUPT: this is no tar; DC_UNSUPPORTED: names too long, and
- * sparse entries for those who do not take them.
+ * Parses input up to the next entry, and stores the bytes consumed in `*ret_used`. Any unread
+ * content of the previous entry is skipped. Fails with DC_CORRUPT for an invalid tar, and with
+ * DC_UNSUPPORTED for overlong names or, unless `takes_sparse` is set, sparse entries.
  */
 enum dc_tar_event dc_tar_read(struct dc_tar *t, const void *data, size_t len, size_t *ret_used,
                               struct dc_err *err);
 /*
- * After the last byte: has the archive come to its end? Two empty blocks, or none where all ends. umoci 0.4 leaves out
- * the padding of the last file as well.
+ * Returns true if the input may end here: after the end marker or between entries. umoci 0.4
+ * also omits the last file's padding.
  */
 bool dc_tar_is_complete(const struct dc_tar *t);
-void dc_tar_done(struct dc_tar *t); /* a zeroed one is a new one */
+/* Frees the parser's memory and zeroes it, which makes it ready for a new archive. */
+void dc_tar_done(struct dc_tar *t);

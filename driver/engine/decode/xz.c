@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * decode/xz.c - xz, any number of streams and the padding between them. xz-file-format 1.2.0.
+ * decode/xz.c - decompresses concatenated xz streams, with padding (xz-file-format 1.2.0).
  *
- * Blocks whose sizes stand in their headers (xz -T0 writes such) are unpacked in parallel as far
- * as memory allows; liblzma falls back to one thread by itself where they are not, or do not fit.
+ * Blocks with sizes in their headers, as written by xz -T0, are decompressed in parallel if
+ * memory allows. Otherwise liblzma falls back to one thread.
  */
 #include <stdbool.h>
 #include <stdio.h>
@@ -17,21 +17,21 @@
 #include "decant/cleanup.h"
 #include "decode/codec.h"
 
-/* Stream header and the largest block header: sections 2.1.1 and 3.1. */
+/* A stream header plus the largest block header (xz-file-format, sections 2.1.1 and 3.1). */
 enum { HEAD_MAX = 12 + 1024 };
 
-/* The rest of a decoder is far less than this. */
+/* Generous bound on the decoder's memory besides the dictionary. */
 #define BESIDE_DICTIONARY DC_MIB
-#define USUAL_DICTIONARY  (8 * DC_MIB) /* xz -6 */
+#define USUAL_DICTIONARY  (8 * DC_MIB) /* The dictionary size of xz -6. */
 
 struct xz {
     lzma_stream z;
-    uint64_t memory, most; /* bytes for several blocks at once, and for one */
-    uint64_t allowed;      /* for one block, so far: liblzma stops if it needs more */
+    uint64_t memory, most; /* Memory limits for parallel decoding and for a single block. */
+    uint64_t allowed;      /* liblzma's current hard limit, raised on demand. */
     struct dc_memory_part *window;
     bool ended;
     unsigned threads;
-    uint8_t head[HEAD_MAX]; /* the first bytes, to name what their dictionary needs */
+    uint8_t head[HEAD_MAX]; /* The first input bytes, kept to determine the dictionary size. */
     size_t head_len;
 };
 
@@ -54,11 +54,12 @@ static int xz_open(const struct dc_codec_room *room, void **ret, struct dc_err *
     if (!x)
         return dc_fail(err, DC_NO_MEMORY, 0, "xz decoder");
     *x = (struct xz){.z = LZMA_STREAM_INIT,
-                     .memory = DC_MAX(room->parallel, 1u), /* 0: no limit */
+                     /* Never pass a limit of 0 to liblzma. */
+                     .memory = DC_MAX(room->parallel, 1u),
                      .most = DC_MAX(room->most, 1u),
                      .window = room->window,
                      .threads = room->threads};
-    /* Speed is not worth waiting for: without memory for several blocks, one at a time. */
+    /* If memory for parallel decoding is not available, use less rather than wait. */
     if (dc_memory_grow(x->window, x->memory, &(struct dc_err){0}) != 0)
         x->memory = DC_MIN(x->memory, USUAL_DICTIONARY + BESIDE_DICTIONARY);
     x->allowed = DC_MIN(x->memory, x->most);
@@ -72,7 +73,10 @@ static int xz_open(const struct dc_codec_room *room, void **ret, struct dc_err *
     return 0;
 }
 
-/* With several threads, liblzma 5.4 does not tell how much it wanted; with one it does. */
+/*
+ * Returns the memory that the first block needs if it exceeds the limit, otherwise 0. Uses a
+ * single-threaded decoder, because the multithreaded one in liblzma 5.4 does not report this.
+ */
 static uint64_t head_needs(const struct xz *x)
 {
     lzma_stream one = LZMA_STREAM_INIT;
@@ -89,7 +93,7 @@ static uint64_t head_needs(const struct xz *x)
 
 static void dictionary_refuse(const struct xz *x, uint64_t needs, struct dc_err *err)
 {
-    char exactly[48] = "more"; /* a later block's, with several threads */
+    char exactly[48] = "more"; /* With several threads, a later block's need is unknown. */
 
     if (needs > x->most)
         snprintf(exactly, sizeof exactly, "%llu bytes of memory", (unsigned long long)needs);
@@ -115,7 +119,10 @@ static enum dc_codec_at xz_fail(lzma_ret rc, struct dc_err *err)
     return DC_CODEC_FAIL;
 }
 
-/* What the dictionary needs, or the most if that is not known. liblzma can go on after it. */
+/*
+ * Raises the memory limit to what the dictionary needs, or to the maximum if that is unknown.
+ * Decoding can then continue.
+ */
 static int allow_more(struct xz *x, struct dc_err *err)
 {
     const uint64_t needs = x->threads > 1 ? head_needs(x) : lzma_memusage(&x->z);
@@ -127,8 +134,8 @@ static int allow_more(struct xz *x, struct dc_err *err)
     x->allowed = needs > x->allowed ? DC_MIN(needs + BESIDE_DICTIONARY, x->most) : x->most;
     if (dc_memory_grow(x->window, x->allowed, err) != 0)
         return -1;
-    (void)lzma_memlimit_set(&x->z,
-                            x->allowed); /* too little still: the next call stops again */
+    /* If the limit is still too low, the next call reports it. */
+    (void)lzma_memlimit_set(&x->z, x->allowed);
     return 0;
 }
 
@@ -157,11 +164,11 @@ static enum dc_codec_at xz_step(void *codec, struct dc_codec_io *io, struct dc_e
     io->out = x->z.next_out;
     io->out_left = x->z.avail_out;
 
-    /* Only LZMA_FINISH brings the end: before, another stream might follow. */
+    /* The end is reported only with LZMA_FINISH, since another stream could follow. */
     x->ended = rc == LZMA_STREAM_END;
     if (x->ended)
         return DC_CODEC_BETWEEN;
-    /* BUF_ERROR: nothing could be done with what was borrowed; decode.c knows whether that is bad. */
+    /* LZMA_BUF_ERROR only means no progress. decode.c decides whether that is an error. */
     return rc == LZMA_OK || rc == LZMA_BUF_ERROR ? DC_CODEC_INSIDE : xz_fail(rc, err);
 }
 

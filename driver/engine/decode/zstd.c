@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* decode/zstd.c - zstd: frames and skippable frames in any number. RFC 8878. */
+/* decode/zstd.c - decompresses any number of zstd frames and skippable frames (RFC 8878). */
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,19 +11,24 @@
 #include "decant/cleanup.h"
 #include "decode/codec.h"
 
-/* Beside the window: tables, one block in and one out. "Memory" in zstd's manual. */
+/*
+ * Memory besides the window: tables, and one input and output block. See "Memory" in the zstd
+ * manual.
+ */
 #define BESIDE_WINDOW  (512 * DC_KIB)
 #define WINDOW_LOG_MIN 10
 
-enum { HEADER_MAX = 18 }; /* magic and all of section 3.1.1.1 */
+/* The magic plus the largest frame header (RFC 8878, section 3.1.1.1). */
+enum { HEADER_MAX = 18 };
 
 struct zstd {
     ZSTD_DStream *z;
     struct dc_memory_part *window;
-    uint64_t memory, frames;  /* bytes allowed; frames that have ended          */
-    uint8_t head[HEADER_MAX]; /* the first bytes of this frame, to name its size */
+    uint64_t memory, frames; /* Memory limit, and frames completed. */
+    /* Start of the current frame, kept to determine its window size. */
+    uint8_t head[HEADER_MAX];
     size_t head_len;
-    bool inside; /* a frame */
+    bool inside; /* A frame is being decompressed. */
 };
 
 static int zstd_open(const struct dc_codec_room *room, void **ret, struct dc_err *err)
@@ -36,7 +41,7 @@ static int zstd_open(const struct dc_codec_room *room, void **ret, struct dc_err
                        BESIDE_WINDOW + (1u << WINDOW_LOG_MIN), (unsigned long long)room->most);
     while (log < ZSTD_dParam_getBounds(ZSTD_d_windowLogMax).upperBound &&
            (1ull << log) < room->most - BESIDE_WINDOW)
-        log++; /* the next power of two: windows of any size are held against it first */
+        log++; /* Round up to a power of two. zstd_step() enforces the exact limit. */
 
     struct zstd *z = calloc(1, sizeof *z);
     if (!z)
@@ -60,7 +65,9 @@ static uint64_t read_le(const uint8_t *p, size_t len)
     return n;
 }
 
-/* RFC 8878, 3.1.1.1: what a decoder must keep. 0: the header is not whole. */
+/*
+ * Returns a frame's window size (RFC 8878, section 3.1.1.1), or 0 if the header is incomplete.
+ */
 static uint64_t window_of(const uint8_t *head, size_t len)
 {
     static const uint8_t id_bytes[] = {0, 1, 2, 4}, size_bytes[] = {1, 2, 4, 8};
@@ -68,7 +75,7 @@ static uint64_t window_of(const uint8_t *head, size_t len)
     if (len < 6)
         return 0;
     uint8_t flags = head[4], window = head[5];
-    if ((flags & 0x20) == 0) { /* not a single segment */
+    if ((flags & 0x20) == 0) { /* Single_Segment_Flag is clear. */
         uint64_t base = 1ull << (10 + (window >> 3));
         return base + (base / 8) * (window & 7);
     }
@@ -89,10 +96,11 @@ static enum dc_codec_at window_refuse(const struct zstd *z, struct dc_err *err)
     return DC_CODEC_FAIL;
 }
 
-/* Of the frame at hand, as far as its header has come. */
+/* Returns the current frame's window size, or 0 if it is not known yet. */
 static uint64_t find_window(const struct zstd *z)
 {
-    static const uint8_t magic[] = {0x28, 0xb5, 0x2f, 0xfd}; /* others are skipped over */
+    /* Skippable frames have another magic, and no window. */
+    static const uint8_t magic[] = {0x28, 0xb5, 0x2f, 0xfd};
 
     return z->head_len < sizeof magic || memcmp(z->head, magic, sizeof magic) != 0
                ? 0
