@@ -22,9 +22,9 @@ static void add_name(struct wrapper_choice *c, const char *path)
         c->omitted++;
         return;
     }
-    if (len >= room) { /* how it ends says more */
+    if (len >= room) { /* Keep the end of a long path, which is more informative. */
         path += len - room + strlen("...");
-        while ((*path & 0xc0) == 0x80) /* not within a character */
+        while ((*path & 0xc0) == 0x80) /* Do not split a UTF-8 character. */
             path++;
         c->n_names = (size_t)snprintf(c->names, room, "...%s", path);
         return;
@@ -40,7 +40,10 @@ const char *choice_plain_path(const char *path)
     return path;
 }
 
-/* A first piece that may be all there is passes; the second one then fails. */
+/*
+ * Rejects a piece of a split disk. A first piece that could be a whole disk is accepted, and
+ * the second one then fails.
+ */
 static int check_piece(const struct wrapper_choice *c, const char *path, bool named,
                        struct dc_err *err)
 {
@@ -54,7 +57,10 @@ static int check_piece(const struct wrapper_choice *c, const char *path, bool na
                    piece.advice);
 }
 
-/* An extent that has a number is shown as its descriptor, and that once. */
+/*
+ * Adds a disk to the names for error messages. Numbered extents appear once, under their
+ * descriptor's name.
+ */
 static void add_disk_name(struct wrapper_choice *c, const char *path)
 {
     char shown[DC_TAR_PATH + sizeof DC_VMDK_ENDING];
@@ -69,7 +75,10 @@ static void add_disk_name(struct wrapper_choice *c, const char *path)
         add_name(c, path);
 }
 
-/* LISTED: whether it is one more file of the image that was found. */
+/*
+ * With CHOICE_LISTED, returns true if the file belongs to the VMDK image already found. Sets
+ * `*ret` if it is the descriptor.
+ */
 static bool join_first(struct wrapper_choice *c, const char *path, uint64_t bytes, bool *ret)
 {
     const bool describes = dc_extent_name_may_describe(path);
@@ -101,7 +110,7 @@ static bool is_wanted(struct wrapper_choice *c, const char *path, bool extent)
            (its_extent && c->reads == CHOICE_STREAMED && c->disks == 0);
 }
 
-/* What VMware notes of changed blocks is no disk. */
+/* VMware's changed block tracking files (-ctk.vmdk) are not disks. */
 static bool is_disk(const struct wrapper_choice *c, const char *path)
 {
     return (dc_name_is_disk(path) && !dc_ends_with(path, "-ctk" DC_VMDK_ENDING)) ||
@@ -149,7 +158,10 @@ static int add_file(struct wrapper_choice *c, const char *path, uint64_t bytes, 
             c->files, c->names));
 }
 
-/* The first chunk of a file stands for all of it, unless a chunk is asked for. */
+/*
+ * The first chunk of a chunked file represents the whole file, unless the user requested a
+ * specific chunk.
+ */
 int choice_add(struct wrapper_choice *c, const char *path, uint64_t bytes, bool *ret,
                struct dc_err *err)
 {

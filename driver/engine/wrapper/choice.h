@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * wrapper/choice.h - finds the disk among the files of an archive: the one that the user named, or the only one
- * with a suffix such as .img or .qcow2. Pure.
+ * wrapper/choice.h - selects the disk among an archive's files: the one that the user
+ * specified, or the only one with a suffix such as .img or .qcow2. No I/O.
  */
 #pragma once
 #include <stdbool.h>
@@ -21,43 +21,50 @@
     "%.150s is not a descriptor, and the archive has files that are named as its extents; " \
     "unpack the archive, and give the disk that you want"
 
-/* No larger file is taken for the descriptor of a VMDK image. */
+/* Larger files are never treated as VMDK descriptors. */
 #define CHOICE_DESCRIPTOR_MOST (1024 * 1024u)
 
 enum choice_extents {
-    CHOICE_NO_EXTENTS, /* the extents of a VMDK image are pieces, and refused */
-    CHOICE_STREAMED, /* the first file of such an image is the disk: its reader takes the others */
-    CHOICE_LISTED, /* all files are seen first: the descriptor is the disk, once it comes */
+    CHOICE_NO_EXTENTS, /* Reject VMDK extents as pieces of a split disk. */
+    /* Select the first file of a multi-file VMDK. Its reader handles the rest. */
+    CHOICE_STREAMED,
+    CHOICE_LISTED, /* All files are listed first, so select the VMDK descriptor. */
 };
 
 struct wrapper_choice {
-    const char *wanted; /* borrowed; NULL, "": the only disk */
-    bool any_file;      /* it is taken even if it is named like a piece of a disk */
+    const char *wanted; /* Requested file name (borrowed). NULL or "" selects the only disk. */
+    bool any_file;      /* Accept a file even if it is named like one piece of a split disk. */
     enum choice_extents reads;
-    const struct ova *ova; /* what the archive says of itself; NULL: nothing */
-    bool
-        falls_back; /* all files of a zip are seen first: without a disk, its one OVA is taken */
+    const struct ova *ova; /* The archive's OVA metadata, or NULL. */
+    bool falls_back;       /* In a seekable zip without a disk, select its only OVA instead. */
     size_t ovas;
-    /* An ISO beside a disk holds its tools or settings, so it counts only as the only file. */
-    bool may_take_iso; /* all files are seen before one is read */
+    /*
+     * An ISO next to a disk holds tools or settings, so it is selected only if it is the sole
+     * file.
+     */
+    bool may_take_iso; /* All files are listed before any is read. */
     bool is_one_iso;
     size_t files, disks;
-    char first[DC_TAR_PATH]; /* the disk */
-    bool first_is_large;     /* for a descriptor */
-    size_t extents;          /* LISTED: files that are named as its extents, or as it is */
-    bool image;              /* it holds a container image, in the layout of OCI   */
-    bool manifest;           /* there are checksums of the files: an OVA's .mf     */
-    char names[160]; /* for errors: of the disks, or of all files while there is no disk */
-    size_t n_names, omitted; /* bytes; names that had no room                       */
+    char first[DC_TAR_PATH]; /* Path of the first disk found. */
+    bool first_is_large;     /* `first` is too large to be a VMDK descriptor. */
+    size_t extents; /* With CHOICE_LISTED: number of files named like extents of the disk. */
+    bool image;     /* The archive is a container image in OCI layout. */
+    bool manifest;  /* The archive has an OVA manifest (.mf) with checksums. */
+    /* Names for error messages: the disks, or all files if there is no disk. */
+    char names[160];
+    size_t n_names, omitted; /* Length of `names`, and number of names that did not fit. */
 };
 
-/* Without "./" in front. */
+/* Returns `path` without any leading "./". */
 const char *choice_plain_path(const char *path);
 /*
- * A file of so many bytes. *ret: it is the disk, in place of an extent before it, unless another one follows. DC_UNSUPPORTED: many
- * files and no disk among them, or a disk in pieces.
+ * Considers the next file. Sets `*ret` if it is the disk so far, possibly replacing an earlier
+ * candidate. Fails with DC_UNSUPPORTED for a split disk, or after many files without a disk.
  */
 int choice_add(struct wrapper_choice *c, const char *path, uint64_t bytes, bool *ret,
                struct dc_err *err);
-/* Fails unless there is exactly one disk. Call it after the last file, or after the second disk. what: "tar", "zip". */
+/*
+ * Fails unless there is exactly one disk. Call after the last file or after a second disk.
+ * `what` is "tar" or "zip", for messages.
+ */
 int choice_check(const struct wrapper_choice *c, const char *what, struct dc_err *err);

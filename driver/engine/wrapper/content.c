@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * wrapper/content.c - the bytes of one file of an archive, with its holes.
+ * wrapper/content.c - reads the content of one archive member, including its holes.
  *
- * Deflated files of a zip are delivered as gzip data, which has the same content with another header.
+ * A deflated zip member is wrapped in a gzip header and trailer, so that the gzip decoder can
+ * read it.
  */
 #include "wrapper/content.h"
 
@@ -12,7 +13,10 @@
 #include "base/num.h"
 #include "source/source.h"
 
-/* RFC 1952, 2.3: a gzip header without name and time; CRC-32 and size follow the data. */
+/*
+ * Sizes of a minimal gzip header, and of the trailer with the CRC-32 and length (RFC 1952,
+ * section 2.3).
+ */
 enum { GZIP_HEAD = 10, GZIP_TAIL = 8 };
 
 bool content_passes(const struct wrapper_content *c)
@@ -55,7 +59,10 @@ int content_seek(struct wrapper_content *c, uint64_t off, uint64_t len, struct d
     c->extent = 0;
     c->empty = c->pos == c->end;
     uint64_t from = stored_before(disk, off), to = stored_before(disk, c->end);
-    /* A range that is a hole needs no data, but the seek also returns the buffers that `up` keeps. */
+    /*
+     * A range that is a hole needs no data, but the seek also returns the buffers that `up`
+     * keeps.
+     */
     return dc_stage_seek(c->up, disk->off + from, DC_MAX(to - from, 1), err);
 }
 
@@ -67,7 +74,10 @@ static enum dc_pull cut(const struct wrapper_content *c, struct dc_err *err)
     return DC_PULL_FAIL;
 }
 
-/* The bytes of the gzip header or trailer at pos; 0: pos is in the deflated data between them. */
+/*
+ * Copies the synthetic gzip header or trailer at `pos`. Returns the length, or 0 if `pos` is
+ * within the deflate data.
+ */
 static size_t gzip_frame(const struct dc_wrapped *disk, uint64_t pos, uint8_t *to, size_t cap)
 {
     uint32_t size = (uint32_t)disk->unpacked;
@@ -94,7 +104,7 @@ static size_t gzip_frame(const struct dc_wrapped *disk, uint64_t pos, uint8_t *t
     return n;
 }
 
-/* The next bytes as they are stored, at most `most`. */
+/* Reads up to `most` bytes as they are stored in the archive. */
 static enum dc_pull read_stored(struct wrapper_content *c, struct dc_span *span, uint64_t most,
                                 struct dc_err *err)
 {
@@ -142,7 +152,10 @@ static enum dc_pull pull_sparse(struct wrapper_content *c, struct dc_span *span,
     return DC_PULL_SPAN;
 }
 
-/* END: the sizes are known, and what is left is delivered as of any other file. */
+/*
+ * Reads a zip member of unknown size. Returns DC_PULL_END once the size is known, and the
+ * caller then finishes it like any other member.
+ */
 static enum dc_pull pull_unsized(struct wrapper_content *c, struct dc_span *span,
                                  struct dc_err *err)
 {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* wrapper/extent_name.c - the names of the extents of a VMDK image. Source: libvmdk's description, "Disk types". */
+/*
+ * wrapper/extent_name.c - the names of the extents of a VMDK image. Source: libvmdk's
+ * description, "Disk types".
+ */
 #include "wrapper/extent_name.h"
 
 #include <stdlib.h>
@@ -8,7 +11,7 @@
 
 enum { MARK = sizeof "-flat" - 1, DIGITS_LEAST = 3, DIGITS_MOST = 4 };
 
-/* Bytes before ".vmdk"; 0: it ends otherwise. */
+/* Returns the length of `path` without ".vmdk", or 0 if it has another suffix. */
 static size_t find_ending(const char *path)
 {
     const size_t len = strlen(path), ending = strlen(DC_VMDK_ENDING);
@@ -29,7 +32,7 @@ bool dc_extent_name_parse(const char *path, struct dc_extent_name *ret)
         *ret = (struct dc_extent_name){.stem = stem};
         return true;
     }
-    /* "-s2019" is a year. */
+    /* Numbers from 2000 on, as in "-s2019", are assumed to be years. */
     const unsigned number = digits <= DIGITS_MOST ? (unsigned)strtoul(mark + 2, NULL, 10) : 0;
     if ((mark[1] != 'f' && mark[1] != 's') || digits < DIGITS_LEAST ||
         stem + 2 + digits != end || number == 0 || number >= 2000)

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * wrapper/extent_name.h - the names that VMware, VirtualBox and QEMU give to the extents of a VMDK image. Pure.
+ * wrapper/extent_name.h - parses the names that VMware, VirtualBox and QEMU give to VMDK
+ * extents.
  *
- * Only the descriptor says what belongs to a disk. The names tell which descriptor that will be, while it is still
- * to come.
+ * Only the descriptor defines which files belong to a disk. The names help to guess that before
+ * the descriptor has been read.
  */
 #pragma once
 #include <stdbool.h>
@@ -11,18 +12,24 @@
 
 #define DC_VMDK_ENDING ".vmdk"
 
-/* "vm-flat.vmdk", "vm-f001.vmdk" or "vm-s002.vmdk", of the descriptor "vm.vmdk". */
+/*
+ * A parsed name such as "vm-flat.vmdk", "vm-f001.vmdk" or "vm-s002.vmdk", whose descriptor is
+ * "vm.vmdk".
+ */
 struct dc_extent_name {
-    size_t stem;     /* bytes of the path that it shares with its descriptor */
-    unsigned number; /* from 1; 0: it is the only one */
+    size_t stem;     /* Length of the path prefix shared with the descriptor. */
+    unsigned number; /* Counts from 1. 0 for a sole "-flat" extent. */
     bool sparse;
 };
 
 bool dc_extent_name_parse(const char *path, struct dc_extent_name *ret);
-/* Whether both are named as files of one image: its descriptor, or extents. */
+/* Returns true if both paths are named like the descriptor or extents of the same image. */
 bool dc_extent_name_is_related(const char *path, const char *other);
-/* Whether it ends as the name of a descriptor does, and is not that of an extent. */
+/* Returns true if `path` ends in ".vmdk" and is not named like an extent. */
 bool dc_extent_name_may_describe(const char *path);
 
-/* "disk.vmdk.000000002", a chunk of a file in an OVA: DMTF DSP0243, ovf:chunkSize. *ret_stem: bytes of the file's path. */
+/*
+ * Parses the name of a file chunk in an OVA, such as "disk.vmdk.000000002" (DMTF DSP0243,
+ * ovf:chunkSize). `*ret_stem` is the length without the numeric suffix.
+ */
 bool dc_chunk_name_parse(const char *path, size_t *ret_stem, unsigned *ret_number);

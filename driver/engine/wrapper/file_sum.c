@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* wrapper/file_sum.c - compares a file of an archive with the checksum that the archive has for it. */
+/*
+ * wrapper/file_sum.c - verifies an archive member against the checksum stored in the archive.
+ */
 #include "wrapper/wrapper.h"
 
 #include <inttypes.h>
@@ -10,10 +12,8 @@
 #include "decode/decode.h"
 #include "net/loop.h"
 
-enum {
-    PIECE_BYTES = 256 * 1024,
-    TURN_PIECES = 16
-}; /* then other work on the loop gets a turn */
+/* Yield to the event loop after reading TURN_PIECES buffers. */
+enum { PIECE_BYTES = 256 * 1024, TURN_PIECES = 16 };
 
 struct file_sum {
     struct dc_stage st;
@@ -21,8 +21,8 @@ struct file_sum {
     enum { SUM_IN_ORDER, SUM_IN_RANGE, SUM_COMPARED } state;
     uint64_t bytes;
     uint32_t crc;
-    struct dc_digest *digest; /* NULL: the CRC is compared */
-    char *piece;              /* for dc_file_sum_read_all() */
+    struct dc_digest *digest; /* NULL when verifying a zip's CRC-32. */
+    char *piece;              /* Read buffer for dc_file_sum_read_all(). */
     struct dc_loop *loop;
     struct dc_waker waker;
     struct dc_loop_timer later;
@@ -101,7 +101,7 @@ static enum dc_pull sum_pull(struct dc_stage *st, struct dc_span *span, struct d
 
     if (s->state != SUM_IN_ORDER)
         return dc_stage_pull(st->up, span, err);
-    span->whole_holes = false; /* to add up a long one would hold up the loop */
+    span->whole_holes = false; /* Hashing a long hole at once would block the event loop. */
     enum dc_pull got = dc_stage_pull(st->up, span, err);
     span->whole_holes = whole_holes;
     if ((got == DC_PULL_SPAN && add_span(s, span, err) != 0) ||

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* wrapper/files.c - the files of an archive, one after the other. */
+/* wrapper/files.c - iterates over the files in a tar or zip. */
 #include "wrapper/files.h"
 
 #include <inttypes.h>
@@ -9,9 +9,9 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 
-#define GZIP_FRAME 18u /* RFC 1952: 10 bytes in front of deflated data, 8 behind */
+#define GZIP_FRAME 18u /* A gzip header (10 bytes) and trailer (8 bytes). See RFC 1952. */
 
-/* What is left of the last file, as far as its header has told. */
+/* Skips the rest of the current file, if its size is known. */
 static void skip_known(const struct wrapper_files *f, struct wrapper_reader *r)
 {
     if (f->next > r->at + r->skip)
@@ -30,7 +30,7 @@ static void take_entry(struct dc_tar *t, uint64_t off, struct dc_wrapped *ret)
         ret->bytes = t->sparse.bytes;
         t->sparse = (struct dc_tar_sparse){0};
     }
-    t->left = 0; /* the caller reads or skips the content */
+    t->left = 0; /* The caller reads or skips the content. */
 }
 
 static enum dc_pull next_of_tar(struct wrapper_files *f, struct wrapper_reader *r,
@@ -71,7 +71,7 @@ static enum dc_pull cut_zip(struct dc_err *err)
     return DC_PULL_FAIL;
 }
 
-/* Read the end of the zip, which has the place of the directory. */
+/* Reads the zip's end records and seeks to the central directory. */
 static enum dc_pull find_directory(struct wrapper_files *f, struct wrapper_reader *r,
                                    struct dc_err *err)
 {
@@ -106,7 +106,7 @@ static enum dc_pull find_directory(struct wrapper_files *f, struct wrapper_reade
     return reader_seek(r, f->directory.off, err) == 0 ? DC_PULL_SPAN : DC_PULL_FAIL;
 }
 
-/* Read the next header completely. SPAN: it belongs to a file; END: there are no more files. */
+/* Reads the next file's complete header. Returns DC_PULL_END if there are no more files. */
 static enum dc_pull read_header(struct wrapper_files *f, struct wrapper_reader *r,
                                 struct dc_err *err)
 {
@@ -115,7 +115,8 @@ static enum dc_pull read_header(struct wrapper_files *f, struct wrapper_reader *
     if (got != DC_PULL_SPAN)
         return got;
     bool local = f->at == ZIP_FILES;
-    if (local && r->at == 4 && memcmp(f->bytes, "PK\7\10", 4) == 0) { /* APPNOTE 8.5.3 */
+    /* Marks a split zip (APPNOTE 8.5.3). */
+    if (local && r->at == 4 && memcmp(f->bytes, "PK\7\10", 4) == 0) {
         (void)dc_fail(err, DC_UNSUPPORTED, 0, ZIP_IN_PARTS);
         return DC_PULL_FAIL;
     }
@@ -174,7 +175,7 @@ static int take_header(struct wrapper_files *f, const struct wrapper_reader *r, 
     return 0;
 }
 
-/* Go to the next header: a folder may have content too. */
+/* Skips to the next header. Even a directory entry may have content. */
 static enum dc_pull skip_content(struct wrapper_files *f, struct wrapper_reader *r,
                                  struct dc_err *err)
 {
@@ -242,7 +243,7 @@ enum dc_pull files_locate(struct wrapper_files *f, struct wrapper_reader *r,
     return DC_PULL_SPAN;
 }
 
-/* --- Both --- */
+/* --- Common entry points --- */
 
 enum dc_pull files_next(struct wrapper_files *f, struct wrapper_reader *r,
                         struct dc_wrapped *ret, struct dc_err *err)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* wrapper/files.h - the files of an archive, one after the other. */
+/* wrapper/files.h - iterates over the files in a tar or zip. */
 #pragma once
 #include "decode/tar_reader.h"
 #include "wrapper/reader.h"
@@ -8,32 +8,38 @@
 
 struct wrapper_files {
     bool zip;
-    uint64_t next; /* where the content of the last one ends */
+    uint64_t next; /* Archive offset where the current file's content ends. */
     struct dc_tar tar;
 
-    /* For a zip. By range, the directory at its end lists the files; in a stream, each has a header in front. */
+    /*
+     * State of the zip parser. A seekable zip is listed from its central directory, and a
+     * streamed one from the local headers.
+     */
     enum {
-        ZIP_BEGIN,     /* nothing has been read yet */
-        ZIP_TAIL,      /* reading the end record, which has the place of the directory */
-        ZIP_TAIL64,    /* reading the Zip64 end record, which large archives have */
-        ZIP_DIRECTORY, /* reading the directory */
-        ZIP_LOCATED,   /* reading the local header in front of the disk */
-        ZIP_FILES,     /* in a stream: reading local headers */
+        ZIP_BEGIN,     /* Nothing has been read yet. */
+        ZIP_TAIL,      /* Reading the end record, which locates the central directory. */
+        ZIP_TAIL64,    /* Reading the Zip64 end record of a large archive. */
+        ZIP_DIRECTORY, /* Reading the central directory. */
+        ZIP_LOCATED,   /* Reading the disk's local header. */
+        ZIP_FILES,     /* Reading the local headers of a stream. */
     } at;
     struct zip_directory directory;
-    uint8_t *bytes; /* the header that is being read; room for ZIP_HEADER_MOST */
+    uint8_t *bytes; /* Buffer of ZIP_HEADER_MOST bytes for the current header. */
     size_t have;
-    bool is_unsized; /* in a stream: the last file has its sizes behind it */
+    bool is_unsized; /* The current file's sizes follow its content (streams only). */
     struct zip_unsized unsized;
 };
 
 /*
- * Find the next regular file. SPAN: *ret is the caller's. In a zip that is read by range, its `off` is the offset of the
- * local header; files_locate() replaces it with that of the content.
+ * Finds the next regular file. On DC_PULL_SPAN, the caller owns `*ret`. In a seekable zip,
+ * `ret->off` is the local header's offset until files_locate() is called.
  */
 enum dc_pull files_next(struct wrapper_files *f, struct wrapper_reader *r,
                         struct dc_wrapped *ret, struct dc_err *err);
-/* Find the start of the content behind the local header, whose length the directory does not tell. */
+/*
+ * Advances `disk->off` past a zip's local header, whose length the central directory does not
+ * give.
+ */
 enum dc_pull files_locate(struct wrapper_files *f, struct wrapper_reader *r,
                           struct dc_wrapped *disk, struct dc_err *err);
 void files_done(struct wrapper_files *f);

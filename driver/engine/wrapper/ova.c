@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* wrapper/ova.c - reads the descriptor and the manifest of an OVA as they pass. */
+/* wrapper/ova.c - reads an OVA's descriptor and manifest while the archive is scanned. */
 #include "wrapper/ova.h"
 #include "base/num.h"
 #include "base/text/plain_text.h"
@@ -9,8 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
-#define MANIFEST_MOST   (64 * DC_KIB) /* a line for each file */
-#define DESCRIPTOR_MOST (2 * DC_MIB)  /* with licences in many languages */
+#define MANIFEST_MOST   (64 * DC_KIB) /* A manifest has only one line per file. */
+#define DESCRIPTOR_MOST (2 * DC_MIB)  /* A descriptor may contain licences in many languages. */
 
 static const char *get_base_name(const char *path)
 {
@@ -49,7 +49,7 @@ int ova_meet_file(struct ova *o, const struct dc_wrapped *file, struct dc_err *e
 
 /* --- The descriptor --- */
 
-/* "": the disk is to be made empty. */
+/* Returns the file name for a reference ID, or "" for an empty disk without a file. */
 static const char *find_file(const struct dc_xml_element *envelope, const char *id)
 {
     dc_xml_foreach (dc_xml_child(envelope, "References"), "File", file)
@@ -58,7 +58,7 @@ static const char *find_file(const struct dc_xml_element *envelope, const char *
     return "";
 }
 
-/* Disks stand in <DiskSection>, or before OVF 1.0 in a <Section> of that type. */
+/* Collects the disks from <DiskSection> or, before OVF 1.0, from a generic <Section>. */
 static void list_disks(struct ova *o)
 {
     const struct dc_xml_element *envelope = o->descriptor.root;
@@ -76,7 +76,7 @@ bool ova_has_disk(const struct ova *o, const char *path)
     for (size_t i = 0; i < o->n_disks; i++)
         if (name[0] && strcmp(o->disks[i], name) == 0)
             return true;
-    /* Where the descriptor tells nothing, a UUID does: oVirt names its disks so. */
+    /* If the descriptor lists no disks, accept files named by UUID, as oVirt writes them. */
     return o->has_descriptor && o->n_disks == 0 && strlen(name) == 36 && name[8] == '-' &&
            !name[strspn(name, "0123456789abcdef-")];
 }
@@ -108,7 +108,10 @@ enum dc_pull ova_read(struct ova *o, struct wrapper_reader *r, struct dc_err *er
 
 /* --- The manifest --- */
 
-/* "SHA256(NAME)= HEX". Writers differ in the blanks around the name and the sign. */
+/*
+ * Extracts the checksum from "SHA256(NAME)= HEX" if NAME matches. Writers differ in their use
+ * of spaces.
+ */
 static bool take_line(const char *line, size_t len, const char *name, char ret[DC_DIGEST_TEXT])
 {
     const char *open = memchr(line, '(', len), *close = memrchr(line, ')', len);
@@ -122,7 +125,8 @@ static bool take_line(const char *line, size_t len, const char *name, char ret[D
         return false;
     const char *hex = close + 1 + strspn(close + 1, " \t=");
     (void)snprintf(digits, sizeof digits, "%.*s", (int)(line + len - hex), hex);
-    return dc_checksum_parse(digits, ret, &ignored) == 0; /* their number tells the algorithm */
+    /* The number of digits identifies the algorithm. */
+    return dc_checksum_parse(digits, ret, &ignored) == 0;
 }
 
 void ova_find_digest(const struct ova *o, struct dc_wrapped *file)

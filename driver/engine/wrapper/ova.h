@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * wrapper/ova.h - what an OVA says of its files: the descriptor (.ovf) names the disks, and the
- * manifest (.mf) has checksums. Source: DMTF DSP0243, 5.1, 7.1 and 9.1.
+ * wrapper/ova.h - an OVA's metadata. The descriptor (.ovf) lists the disks, and the manifest
+ * (.mf) has their checksums. See DMTF DSP0243, sections 5.1, 7.1 and 9.1.
  */
 #pragma once
 #include <stdbool.h>
@@ -11,30 +11,36 @@
 #include "wrapper/wrapper.h"
 #include "xml/xml.h"
 
-#define OVA_DISKS_MOST 64 /* two are enough to ask which one is wanted */
+#define OVA_DISKS_MOST 64 /* Further disks are ignored. Two already force the user to choose. */
 
-/* Begins as zero. Of several descriptors or manifests, the first counts. */
+/* Initialize to zero. Only the first descriptor and the first manifest are used. */
 struct ova {
-    bool has_descriptor; /* one has come, even if it could not be read */
+    bool has_descriptor; /* A descriptor was seen, even if it could not be parsed. */
     struct dc_xml descriptor;
-    const char *disks[OVA_DISKS_MOST]; /* file names, of the descriptor */
+    const char *disks[OVA_DISKS_MOST]; /* Disk file names, pointing into `descriptor`. */
     size_t n_disks;
-    char *manifest; /* as plain text; NULL: none has come */
+    char *manifest; /* The manifest's text, or NULL. */
 
-    char *bytes; /* of the file that is being read; NULL: none is */
+    char *bytes; /* Buffer for the metadata file being read, or NULL. */
     size_t size, have;
     bool reads_manifest;
 };
 
 bool ova_is_manifest(const char *path);
 
-/* A file that is no disk, at whose content the reader stands. */
+/*
+ * Prepares to read `file` if it is the descriptor or manifest. Call for each non-disk file,
+ * with the reader at its content.
+ */
 int ova_meet_file(struct ova *o, const struct dc_wrapped *file, struct dc_err *err);
-/* Reads that file, if it is one of the two. Answers as reader_collect(). */
+/*
+ * Reads the file selected by ova_meet_file(), if any. Returns the same statuses as
+ * reader_collect().
+ */
 enum dc_pull ova_read(struct ova *o, struct wrapper_reader *r, struct dc_err *err);
 
 bool ova_has_disk(const struct ova *o, const char *path);
-/* Sets file->digest, once a manifest has come. */
+/* Sets `file->digest` from the manifest, if one has been read. */
 void ova_find_digest(const struct ova *o, struct dc_wrapped *file);
 
 void ova_done(struct ova *o);

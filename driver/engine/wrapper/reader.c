@@ -6,10 +6,11 @@
 
 #include "base/num.h"
 
-#define WINDOW_BYTES \
-    (64 * DC_KIB) /* headers of several small files, or a part of a zip's directory */
-#define SEEK_LEAST (256 * DC_KIB) /* reading less is faster than a new request */
-enum { TURN_PIECES = 64 };        /* then other work on the loop gets a turn */
+/* Covers the headers of several small files, or part of a zip's central directory. */
+#define WINDOW_BYTES (64 * DC_KIB)
+/* Reading through a smaller gap is faster than a new request. */
+#define SEEK_LEAST (256 * DC_KIB)
+enum { TURN_PIECES = 64 }; /* Yield to the event loop after skipping this many buffers. */
 
 static void later_fire(struct dc_loop_timer *t)
 {
@@ -40,7 +41,7 @@ static int seek_window(struct wrapper_reader *r, uint64_t off, uint64_t len, str
 
     if (dc_stage_seek(r->up, off, len, err) != 0)
         return -1;
-    input_queue_done(&r->input); /* the seek has returned all buffers */
+    input_queue_done(&r->input); /* The seek has released all lent buffers. */
     r->at = off;
     r->skip = 0;
     return input_queue_init(&r->input, r->up, r->memory, &taken, err);
@@ -76,7 +77,7 @@ bool reader_is_cut(const struct wrapper_reader *r)
 {
     return r->total > 0 ? r->at + r->skip > r->total : r->skip > 0;
 }
-/* Skip bytes that have arrived. WAIT: other work on the loop gets a turn. */
+/* Skips buffered input. Periodically returns DC_PULL_WAIT to yield to the event loop. */
 static enum dc_pull skip_pieces(struct wrapper_reader *r)
 {
     const struct input_queue_piece *p;
@@ -137,8 +138,9 @@ enum dc_pull reader_get(struct wrapper_reader *r, const uint8_t **ret, size_t *r
             return DC_PULL_SPAN;
         }
         got = fill_input(r, err);
+        /* Upstream has kept all the buffers. */
         if (!input_queue_front(&r->input) || got == DC_PULL_FAIL)
-            return got == DC_PULL_SPAN ? DC_PULL_WAIT : got; /* `up` kept the buffers */
+            return got == DC_PULL_SPAN ? DC_PULL_WAIT : got;
     }
 }
 

@@ -10,35 +10,45 @@
 
 struct wrapper_reader {
     struct dc_stage *up;
-    uint64_t total; /* size of the archive; 0: it can only be read as a stream */
-    uint64_t
-        memory; /* for buffers: see input_queue_init()                                      */
-    struct dc_loop *loop; /* NULL in tests: long skips do not pause */
+    uint64_t total;       /* Size of a seekable archive, or 0 for a stream. */
+    uint64_t memory;      /* Memory budget passed to input_queue_init(). */
+    struct dc_loop *loop; /* May be NULL in tests. Long skips then do not yield. */
     struct dc_waker waker;
-    bool reads_on; /* content is read too: a request goes to the end of the archive */
+    /* File content is read too, so request everything up to the archive's end. */
+    bool reads_on;
 
-    /* --- private --- */
+    /* --- Private --- */
     struct input_queue input;
-    uint64_t at, skip; /* offset of the next byte; bytes to skip from there */
-    struct dc_err err; /* of the source; reported after the bytes that it delivered before */
-    unsigned pieces;   /* skipped since the last pause */
-    struct dc_loop_timer later; /* continues a long skip */
+    uint64_t at, skip; /* Current offset, and bytes still to skip from there. */
+    struct dc_err err; /* Upstream error, reported once the data before it is consumed. */
+    unsigned pieces;   /* Buffers skipped since the last yield. */
+    struct dc_loop_timer later; /* Resumes a long skip after yielding. */
 };
 
-/* Set up, total, memory, loop and waker before. Call reader_done() also after a failure. */
+/*
+ * Allocates the buffers. Set `up`, `total`, `memory`, `loop` and `waker` first. Call
+ * reader_done() even after a failure.
+ */
 int reader_init(struct wrapper_reader *r, struct dc_err *err);
-void reader_done(struct wrapper_reader *r); /* a zeroed one is allowed, and a second call */
+/* Accepts a zeroed struct, and may be called twice. */
+void reader_done(struct wrapper_reader *r);
 
-/* The next bytes, at least one; reader_use() consumes them. END: the archive ends here. */
+/*
+ * Gets at least one byte of input, to be consumed with reader_use(). Returns DC_PULL_END at the
+ * end of the archive.
+ */
 enum dc_pull reader_get(struct wrapper_reader *r, const uint8_t **ret, size_t *ret_len,
                         struct dc_err *err);
 void reader_use(struct wrapper_reader *r, size_t n);
-/* Copy `want` bytes to `to`; *have says how many are there already. SPAN: all are; END: the archive ends before. */
+/*
+ * Copies input to `to` until `*have` reaches `want`, then returns DC_PULL_SPAN. Returns
+ * DC_PULL_END if the archive ends first.
+ */
 enum dc_pull reader_collect(struct wrapper_reader *r, void *to, size_t want, size_t *have,
                             struct dc_err *err);
 /* Skip the next n bytes. */
 void reader_skip(struct wrapper_reader *r, uint64_t n);
-/* After END: did the wrapper end within what nobody wanted? */
+/* After DC_PULL_END, returns true if the archive ended inside a skipped range. */
 bool reader_is_cut(const struct wrapper_reader *r);
 /* Continue at offset `off`. Only if the archive can be read by range. */
 int reader_seek(struct wrapper_reader *r, uint64_t off, struct dc_err *err);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * wrapper/wrapper.c - find the disk, deliver it, and check what follows it.
+ * wrapper/wrapper.c - finds the disk in an archive, delivers it, and checks what follows.
  *
- *   by range          find -> deliver its range
- *   stream            find -> deliver -> look for other disks -> end
- *   with a checksum   [find by range, start again ->] deliver -> read the rest -> end
- *   an XVA            find -> deliver its blocks -> read the rest -> end
- *   several files     find -> deliver -> [start again ->] next file -> deliver ... -> read the rest -> end
+ *   seekable         find -> deliver the disk's range
+ *   stream           find -> deliver -> check for other disks
+ *   with a checksum  [find by seeking -> rewind ->] deliver -> read the rest
+ *   XVA              find -> deliver the blocks -> read the rest
+ *   several files    find -> deliver -> [rewind ->] deliver each file -> read the rest
  */
 #include "wrapper/wrapper.h"
 
@@ -29,42 +29,46 @@
 #include "wrapper/xva.h"
 #include "wrapper/zip.h"
 
-/* What VirtualBox and VMware write; a manifest behind the disk tells too late which. */
+/*
+ * The algorithms that VirtualBox and VMware use. Both are computed if the manifest may follow
+ * the disk.
+ */
 static const char *const late_algorithms[] = {"sha1", "sha256"};
 
 /* --- The stage --- */
 
 enum wrapper_state {
     WRAPPER_SEARCHING,
-    WRAPPER_LOCATING, /* the disk is known, but not the offset of its content */
+    WRAPPER_LOCATING, /* The disk is known, but not the offset of its content. */
     WRAPPER_HANDING_OUT,
-    WRAPPER_HOLDING,  /* a file is out, and the owner says how to go on */
-    WRAPPER_CHECKING, /* looking for other disks behind it */
-    WRAPPER_PASSING,  /* reading the rest, for the checksum */
+    WRAPPER_HOLDING,  /* A file has been delivered, and the caller decides how to continue. */
+    WRAPPER_CHECKING, /* Checking the remaining files for other disks. */
+    WRAPPER_PASSING,  /* Reading the rest of the archive for its checksum. */
     WRAPPER_ENDED,
 };
 
 struct wrapper {
     struct dc_stage st;
     enum wrapper_state state;
-    const char *format; /* static */
+    const char *format; /* A static string. */
     bool by_range, whole;
-    bool alone; /* no need to look for other disks behind it */
-    bool holds; /* at the end of a file */
+    bool alone; /* The archive is known to have no other disk. */
+    bool holds; /* Stop at the end of the current file. */
     char *wanted;
     struct wrapper_reader reader;
     struct wrapper_files files;
     struct wrapper_choice choice;
     struct dc_wrapped *disk;
-    dc_wrapper_wants *wants; /* more files of the disk; NULL: it is one */
+    dc_wrapper_wants *wants; /* Selects further files of a multi-file disk, or NULL. */
     void *wants_arg;
-    struct dc_wrapped *next; /* the last of them */
-    unsigned chunks;         /* of a disk in chunks: that have begun */
-    uint64_t chunk_off;      /* where the last of these begins in the disk's file */
+    struct dc_wrapped *next; /* The last file selected by `wants`. */
+    unsigned chunks;         /* Chunks of a chunked disk started so far. */
+    uint64_t chunk_off;      /* Offset of the current chunk in the reassembled file. */
     struct wrapper_content content;
     struct ova ova;
-    struct dc_digest *late_sums[DC_LEN(late_algorithms)]; /* while disk->awaits_manifest */
-    struct xva *xva;                                      /* NULL: the archive is none */
+    /* Used while `disk->awaits_manifest` is set. */
+    struct dc_digest *late_sums[DC_LEN(late_algorithms)];
+    struct xva *xva; /* NULL unless the archive is an XVA. */
 };
 
 struct dc_wrapped *dc_wrapped_ref(struct dc_wrapped *disk)
@@ -100,9 +104,8 @@ bool dc_wrapper_knows(const char *format)
 
 int dc_wrapper_check_name(const char *path, uint64_t bytes, struct dc_err *err)
 {
-    const uint64_t extent =
-        2047 *
-        DC_MIB; /* the first one of a split VMDK has this at least, if there is a second */
+    /* Minimum size of a split VMDK's first extent, if there is a second one. */
+    const uint64_t extent = 2047 * DC_MIB;
     const char *slash = strrchr(path, '/');
     struct dc_piece piece;
 
@@ -115,7 +118,7 @@ int dc_wrapper_check_name(const char *path, uint64_t bytes, struct dc_err *err)
                    slash ? slash + 1 : path, piece.advice);
 }
 
-/* --- Finding it --- */
+/* --- Finding the disk --- */
 
 static int begin_late_sums(struct wrapper *w, struct dc_err *err)
 {
@@ -139,7 +142,7 @@ static int add_to_late_sums(struct wrapper *w, const struct dc_span *span, struc
     return 0;
 }
 
-/* At the end of the archive. */
+/* Verifies the disk against a manifest that followed it. Called at the end of the archive. */
 static int compare_late_sums(struct wrapper *w, struct dc_err *err)
 {
     char digest[DC_DIGEST_TEXT];
@@ -158,7 +161,7 @@ static int compare_late_sums(struct wrapper *w, struct dc_err *err)
     return 0;
 }
 
-/* In place of *kept. */
+/* Checks that `file` is readable, and replaces `*kept` with a copy of it. */
 static int keep_file(struct wrapper *w, struct dc_wrapped *file, struct dc_wrapped **kept,
                      struct dc_err *err)
 {
@@ -179,7 +182,7 @@ static int keep_file(struct wrapper *w, struct dc_wrapped *file, struct dc_wrapp
     return 0;
 }
 
-/* 0 in a streamed zip, too, while the sizes are still to come. */
+/* Returns the decompressed size, or 0 if a streamed zip has not given it yet. */
 static uint64_t count_unpacked(const struct dc_wrapped *file)
 {
     return file->zipped ? file->unpacked : file->bytes;
@@ -201,15 +204,16 @@ static int take_file(struct wrapper *w, struct dc_wrapped *file, struct dc_err *
     return is_disk ? keep_file(w, file, &w->disk, err) : ova_meet_file(&w->ova, file, err);
 }
 
-/* SPAN: another file was examined. */
+/* Examines the archive's next file. Returns DC_PULL_END if there is none. */
 static enum dc_pull look_at_next(struct wrapper *w, struct dc_err *err)
 {
     struct dc_wrapped file = {0};
     enum dc_pull got = ova_read(&w->ova, &w->reader, err);
 
-    if (got == DC_PULL_SPAN || got == DC_PULL_END) /* that tells where the archive is cut */
+    /* After an early end, files_next() reports where the archive is truncated. */
+    if (got == DC_PULL_SPAN || got == DC_PULL_END)
         got = files_next(&w->files, &w->reader, &file, err);
-    /* A disk that was asked for by name, and is whole, can be taken out of an archive that is damaged behind it. */
+    /* If the user specified the disk by name, tolerate damage later in the archive. */
     if (got == DC_PULL_FAIL && w->disk && w->wanted && !w->wants && err->kind == DC_CORRUPT &&
         w->reader.err.kind == DC_OK) {
         dc_err_clear(err);
@@ -223,7 +227,7 @@ static enum dc_pull look_at_next(struct wrapper *w, struct dc_err *err)
     return got;
 }
 
-/* The disk may be one of the files of a VMDK image. */
+/* Records whether the selected file may be part of a multi-file VMDK image. */
 static void mark_extents(struct wrapper *w)
 {
     struct dc_wrapped *disk = w->disk;
@@ -249,11 +253,14 @@ static int mark_chunks(struct wrapper *w, struct dc_err *err)
         dc_chunk_name_parse(path, &stem, &number) && strlen(w->choice.first) == stem;
     if (!w->disk->chunked)
         return 0;
-    w->disk->digest[0] = '\0'; /* of this chunk alone */
+    w->disk->digest[0] = '\0'; /* The checksum covers only this chunk. */
     return w->disk->zipped ? dc_fail(err, DC_UNSUPPORTED, 0, DC_JOIN_CHUNKS, path) : 0;
 }
 
-/* By range, all files are examined before anything is written. */
+/*
+ * Searches for the disk. In a seekable archive, all files are examined before anything is
+ * written.
+ */
 static enum dc_pull search(struct wrapper *w, struct dc_err *err)
 {
     enum dc_pull got = DC_PULL_SPAN;
@@ -284,7 +291,7 @@ static enum dc_pull search_xva(struct wrapper *w, struct dc_err *err)
     return keep_file(w, &disk, &w->disk, err) == 0 ? got : DC_PULL_FAIL;
 }
 
-/* --- Handing it out --- */
+/* --- Delivering the disk --- */
 
 static int wrapper_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err *err)
 {
@@ -325,10 +332,13 @@ static const struct dc_stage_ops range_ops = {
     .close = wrapper_close,
 };
 
-/* The disk is known, and where its content is. */
+/* Starts delivering the disk once its offset is known. */
 static int begin_disk(struct wrapper *w, struct dc_err *err)
 {
-    /* Behind a descriptor, all of the archive is read in any case. */
+    /*
+     * A descriptor may be read by range even with `whole`, since a full pass for its extents
+     * follows.
+     */
     bool ranges = w->by_range && (!w->whole || w->disk->with_extents);
 
     if (w->disk->chunked && w->by_range) {
@@ -347,7 +357,7 @@ static int begin_disk(struct wrapper *w, struct dc_err *err)
         w->st.keeps = content_passes(&w->content) ? w->st.up->keeps : 0;
         if (content_seek(&w->content, 0, UINT64_MAX, err) != 0)
             return -1;
-        reader_done(&w->reader); /* this also returns the buffers */
+        reader_done(&w->reader); /* The seek has released the reader's buffers. */
         return 0;
     }
     if (w->by_range && reader_restart(&w->reader, err) != 0)
@@ -374,8 +384,8 @@ enum dc_pull dc_wrapper_find(struct dc_stage *st, struct dc_wrapped **ret, struc
 }
 
 /*
- * Look for another disk behind this one. For a compressed archive, reading to the end also checks its checksum. SPAN:
- * another file of this disk has come.
+ * Scans the remaining files for other disks. Reading to the end also verifies a compressed
+ * archive's checksum. Returns DC_PULL_SPAN on finding another file of the same disk.
  */
 static enum dc_pull check_others(struct wrapper *w, struct dc_err *err)
 {
@@ -456,7 +466,7 @@ static enum dc_pull begin_chunk(struct wrapper *w, struct dc_err *err)
     return DC_PULL_FAIL;
 }
 
-/* Whether the last one has come, only the image in them can tell. */
+/* Delivers the chunks as one stream. Only the image format can detect a missing last chunk. */
 static enum dc_pull pull_chunks(struct wrapper *w, struct dc_span *span, struct dc_err *err)
 {
     while (w->state == WRAPPER_HANDING_OUT || w->state == WRAPPER_CHECKING) {
@@ -510,7 +520,7 @@ static enum dc_pull wrapper_pull(struct dc_stage *st, struct dc_span *span, stru
 
 /* --- A disk of several files --- */
 
-/* Passes the disk on, and then has the rest of the archive read. */
+/* A stage that forwards the disk and then reads the rest of the archive. */
 struct wrapper_rest {
     struct dc_stage st;
     struct dc_stage *wrapper;
@@ -572,8 +582,9 @@ enum dc_pull dc_wrapper_next(struct dc_stage *st, dc_wrapper_wants *wants, void 
 {
     struct wrapper *w = (struct wrapper *)st;
 
+    /* A trailing manifest is not checked for multi-file disks. */
     if (w->disk)
-        w->disk->awaits_manifest = false; /* it is only one of the disk's files */
+        w->disk->awaits_manifest = false;
     w->wants = wants;
     w->wants_arg = arg;
     w->holds = true;
@@ -587,12 +598,12 @@ enum dc_pull dc_wrapper_next(struct dc_stage *st, dc_wrapper_wants *wants, void 
     w->content = (struct wrapper_content){
         .disk = w->next, .unsized = &w->files.unsized, .up = st->up, .reader = &w->reader};
     content_begin(&w->content);
-    st->last = DC_PULL_WAIT; /* the file before has ended, not the stage */
+    st->last = DC_PULL_WAIT; /* Clear the previous file's DC_PULL_END. */
     *ret = dc_wrapped_ref(w->next);
     return got;
 }
 
-/* --- Opening it --- */
+/* --- Opening the archive --- */
 
 static void wrapper_close_at(struct wrapper **w)
 {

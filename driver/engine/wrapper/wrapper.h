@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * wrapper/wrapper.h - the one disk in a tar, OVA, XVA or zip, as if it were served alone.
+ * wrapper/wrapper.h - a stage that extracts one disk from a tar, OVA, XVA or zip.
  *
- * libarchive is not used for this: it blocks while it waits for data, and does not say at which offset a file
- * begins. With the offset, the disk in an uncompressed archive can be read by range.
+ * libarchive is unsuitable here, because it blocks while waiting for data and does not report a
+ * member's offset. With the offset, a disk in an uncompressed archive can be read by range.
  */
 #pragma once
 #include "base/crypto/digest.h"
@@ -14,67 +14,87 @@ struct dc_loop;
 
 /* A file in an archive. */
 struct dc_wrapped {
-    char name[DC_TAR_PATH]; /* path in the archive, cut if longer */
-    uint64_t off, stored;   /* offset and size of its content in the archive */
-    uint64_t bytes;         /* size as delivered, with its holes */
-    uint64_t unpacked;      /* in a zip: size after decompression */
+    char name[DC_TAR_PATH]; /* Path in the archive, possibly truncated. */
+    uint64_t off, stored;   /* Offset and size of the content in the archive. */
+    uint64_t bytes;         /* Size as delivered, including holes. */
+    uint64_t unpacked;      /* Decompressed size of a zip member. */
     bool zipped, deflated;
-    const char *codec; /* of another method of zip, for dc_decode_find(); static; NULL: none */
-    bool unsized;      /* in a stream: its sizes and CRC are 0 until all of it has come */
-    uint32_t crc;      /* of the decompressed content */
-    const char *refused; /* why it cannot be read: "encrypted"; static; NULL: it can */
+    /* Static dc_decode_find() name for a zip method other than deflate, or NULL. */
+    const char *codec;
+    /* A streamed zip member whose sizes and CRC are unknown until it has been read. */
+    bool unsized;
+    uint32_t crc; /* CRC-32 of the decompressed content. */
+    /* Static reason why the file is unreadable, such as encryption, or NULL. */
+    const char *refused;
     struct dc_tar_sparse sparse;
-    bool manifest;               /* the archive has a manifest with checksums */
-    char digest[DC_DIGEST_TEXT]; /* from it; "": it has none for this file, or comes too late */
-    bool awaits_manifest; /* in a stream: its checksums are computed, for one that may follow */
-    /* Of a VMDK image in several files, it may be ... */
-    bool may_describe;  /* the descriptor */
-    bool may_be_extent; /* an extent, in a stream, before its descriptor */
-    bool with_extents;  /* files are named as its extents: it has to be the descriptor */
-    bool
-        chunked; /* it is the first chunk of a file: all are delivered, as a stream of an unknown length */
-    bool in_blocks; /* it is the raw disk of an XVA, put together from many files */
+    bool manifest;               /* The archive has a manifest with checksums. */
+    char digest[DC_DIGEST_TEXT]; /* Checksum from the manifest, or "" if none is known. */
+    bool awaits_manifest; /* The file is hashed while streaming, in case a manifest follows. */
+    /* The file's possible role in a multi-file VMDK image. */
+    bool may_describe;  /* May be the descriptor. */
+    bool may_be_extent; /* May be an extent that precedes its descriptor in a stream. */
+    /* Other files are named like its extents, so it must be the descriptor. */
+    bool with_extents;
+    /*
+     * The first chunk of a split file. All chunks are delivered as one stream of unknown
+     * length.
+     */
+    bool chunked;
+    bool in_blocks; /* The raw disk of an XVA, assembled from many files. */
     unsigned users;
 };
 
-/* Reference counting, without locks: for one thread. NULL is allowed. */
+/* Reference counting is not thread-safe. Both functions accept NULL. */
 struct dc_wrapped *dc_wrapped_ref(struct dc_wrapped *disk);
 void dc_wrapped_unref(struct dc_wrapped *disk);
 
-/* Can a disk be taken out of this format, as dc_format_recognise() names it? */
+/*
+ * Returns true if `format`, as named by dc_format_recognise(), is an archive that may hold a
+ * disk.
+ */
 bool dc_wrapper_knows(const char *format);
-/* Whether a tar with these first bytes is an export of Xen: wrapper/xva.h. */
+/* Returns true if `head` is the start of a Xen export (wrapper/xva.h). */
 bool dc_wrapper_is_xva(const void *head, size_t len);
 
-/* For a raw image outside of an archive, of so many bytes (0: not known). DC_UNSUPPORTED: it is named like a piece. */
+/*
+ * Fails with DC_UNSUPPORTED if a raw image outside an archive is named like one piece of a
+ * split disk. `bytes` is its size, or 0 if unknown.
+ */
 int dc_wrapper_check_name(const char *path, uint64_t bytes, struct dc_err *err);
 
 struct dc_wrapper_options {
-    const char *format; /* "tar" or "zip"                                              */
-    const char *disk;   /* which file, where there are several; NULL, "": there is one */
+    const char *format; /* "tar" or "zip". */
+    const char *disk;   /* The file to extract. NULL or "" selects the only disk. */
     /*
-     * Size of the archive if any range of it can be read; 0: it is a stream. In a stream, a second disk is only
-     * found after the first one was delivered.
+     * Size of a seekable archive, or 0 for a stream. In a stream, a second disk is detected
+     * only after the first has been delivered.
      */
     uint64_t by_range;
-    bool xva;              /* the tar is one; by_range is 0 */
-    bool any_file;         /* `disk` may be named like a piece of a disk */
-    bool extents;          /* a VMDK descriptor and its extents are one disk */
-    bool whole;            /* read every byte once, in order, for a checksum of the archive */
-    uint64_t memory_bytes; /* for buffers                                            */
-    struct dc_loop *loop;  /* on which waker runs; NULL in tests */
+    bool xva;              /* The tar is an XVA. `by_range` must be 0. */
+    bool any_file;         /* Allow `disk` to be named like one piece of a split disk. */
+    bool extents;          /* Treat a VMDK descriptor and its extents as one disk. */
+    bool whole;            /* Read the whole archive in order, for its checksum. */
+    uint64_t memory_bytes; /* Memory budget for buffers. */
+    struct dc_loop *loop;  /* Runs `waker`. May be NULL in tests. */
     struct dc_waker waker;
 };
 
-/* Reads the archive from up, which stays the caller's. options is copied. */
+/*
+ * Opens a stage that reads an archive from `up`, without taking ownership of it. `options` is
+ * copied.
+ */
 int dc_wrapper_open(struct dc_stage *up, const struct dc_wrapper_options *options,
                     struct dc_stage **ret, struct dc_err *err);
 /*
- * Find the disk. Call it before the first pull and before another stage uses this one. SPAN: *ret belongs to st.
- * DC_UNSUPPORTED, DC_NOT_FOUND: the error lists what there is. DC_CORRUPT: the archive ends early.
+ * Finds the disk. Call before the first pull and before adding stages on top. On DC_PULL_SPAN,
+ * `*ret` is owned by the stage. Fails with DC_UNSUPPORTED or DC_NOT_FOUND, listing the
+ * archive's files, or with DC_CORRUPT if it is truncated.
  */
 enum dc_pull dc_wrapper_find(struct dc_stage *st, struct dc_wrapped **ret, struct dc_err *err);
-/* The same disk again, for another reader: by range, or from the start of the archive. */
+/*
+ * Opens a disk that another reader has already found, either by range or by streaming from the
+ * archive's start.
+ */
 int dc_wrapper_open_known(struct dc_stage *up, const struct dc_wrapper_options *options,
                           struct dc_wrapped *disk, struct dc_stage **ret, struct dc_err *err);
 
@@ -85,37 +105,57 @@ int dc_wrapper_open_known(struct dc_stage *up, const struct dc_wrapper_options *
     "in their order with cat, and give the result"
 
 /*
- * Where the disk may be a descriptor or an extent, a stream ends with that file, and what is behind it is still to be
- * read. If it is a disk of its own, this puts a stage on *top that sees to that; else it does nothing.
+ * Call once the disk is known to be a single file. A stream stops after a possible VMDK
+ * descriptor or extent, so in that case this adds a stage to `*top` that reads the rest of the
+ * archive.
  */
 int dc_wrapper_release(struct dc_stage *st, struct dc_stage **top, struct dc_err *err);
-/* Before dc_wrapper_next(), after a descriptor that was found by range: go through the files from the first on. */
+/*
+ * Restarts at the archive's first file. Call before dc_wrapper_next() if the descriptor was
+ * found by seeking.
+ */
 int dc_wrapper_rewind(struct dc_stage *st, struct dc_err *err);
-/* Before dc_wrapper_next(), in place of dc_wrapper_find(): the disk is the file with this path. */
+/*
+ * Declares `path` to be the disk, instead of calling dc_wrapper_find(). Call before
+ * dc_wrapper_next().
+ */
 int dc_wrapper_assume(struct dc_stage *st, const char *path, struct dc_err *err);
 /*
- * Go on to the next file that wants() says yes to; the others must not be disks. SPAN: st delivers it, and *ret is the
- * caller's reference. END: there is none.
+ * dc_wrapper_next() advances to the next file that `wants` accepts. Skipped files must not be
+ * other disks. On DC_PULL_SPAN, the stage delivers that file and the caller owns the reference
+ * in `*ret`. Returns DC_PULL_END if there is none.
  */
 typedef bool dc_wrapper_wants(void *arg, const char *path);
 enum dc_pull dc_wrapper_next(struct dc_stage *st, dc_wrapper_wants *wants, void *arg,
                              struct dc_wrapped **ret, struct dc_err *err);
-/* Read what is left of the archive, if its checksums need that. END: done. */
+/*
+ * Reads the rest of the archive, if needed to verify checksums or to detect other disks.
+ * Returns DC_PULL_END when done.
+ */
 enum dc_pull dc_wrapper_finish(struct dc_stage *st, struct dc_err *err);
 
 /*
- * Compares a file of an archive with the checksum that the archive has for it: the CRC-32 of a zip,
- * or the line in the manifest of an OVA.
+ * Verification of an archive member against its zip CRC-32 or its OVA manifest entry.
  *
- * That happens when the file passes from its start to its end, and fails in place of END. Ranges pass unchecked.
+ * Only a read from start to end is verified, and a mismatch replaces DC_PULL_END with an error.
+ * Range reads are not checked.
  */
 
-/* DC_CORRUPT unless this digest of the file's bytes is disk->digest. */
+/* Fails with DC_CORRUPT unless `digest` equals `disk->digest`. */
 int dc_file_sum_compare(const struct dc_wrapped *disk, const char *digest, struct dc_err *err);
-/* Whether there is one that nobody else compares: the decoder does for deflate. */
+/*
+ * Returns true if the member has a checksum for this stage to verify. The gzip decoder verifies
+ * deflated zip members itself.
+ */
 bool dc_file_sum_is_needed(const struct dc_wrapped *disk);
-/* up delivers the content, unpacked from the zip's method. disk is borrowed; waker runs on loop. */
+/*
+ * Opens the verifying stage. `up` must deliver the content after zip decompression. `disk` is
+ * borrowed, and `waker` runs on `loop`.
+ */
 int dc_file_sum_open(struct dc_stage *up, const struct dc_wrapped *disk, struct dc_loop *loop,
                      struct dc_waker waker, struct dc_stage **ret, struct dc_err *err);
-/* After a seek to all of the file: read it only to compare. END: it is right. Call it again after WAIT. */
+/*
+ * Reads the member only to verify it. Seek to its whole range first, and call again after
+ * DC_PULL_WAIT. Returns DC_PULL_END if the checksum matches.
+ */
 enum dc_pull dc_file_sum_read_all(struct dc_stage *st, struct dc_err *err);

@@ -21,20 +21,21 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#define METADATA      "ova.xml"
-#define METADATA_MOST (4 * DC_MIB) /* some 100 KiB, with the variables of UEFI and a TPM */
+#define METADATA "ova.xml"
+/* Real files have about 100 KiB, including UEFI variables and TPM state. */
+#define METADATA_MOST (4 * DC_MIB)
 #define AGAIN         "; fetch or export it again"
 
 enum {
-    DRIVES_MOST = 256, /* a machine has 255 disks at most */
+    DRIVES_MOST = 256, /* A VM has at most 255 disks. */
     VALUE_SIZE = 128,
     BLOCK_DIGITS = 8,
-    SUM_MOST = 64, /* 40 digits, and a line end */
+    SUM_MOST = 64, /* Enough for 40 digits and a newline. */
 };
 
-/* --- ova.xml: {version, objects: [{class, id, snapshot: {...}}]}. Pure --- */
+/* --- Parsing ova.xml: {version, objects: [{class, id, snapshot: {...}}]} --- */
 
-/* A VDI. The texts are the document's. */
+/* A Xen virtual disk image (VDI). The strings point into the XML document. */
 struct xva_object {
     const char *id, *label, *size;
 };
@@ -54,7 +55,7 @@ static const struct dc_xml_element *find_member(const struct dc_xml_element *val
     return NULL;
 }
 
-/* A text stands in <value>, or in a tag for its type inside of that. */
+/* Returns a member's text, which is either directly in <value> or in a nested type element. */
 static const char *get_text(const struct dc_xml_element *value, const char *name)
 {
     const struct dc_xml_element *member = find_member(value, name);
@@ -64,7 +65,10 @@ static const char *get_text(const struct dc_xml_element *value, const char *name
     return member && member->text.data ? member->text.data : "";
 }
 
-/* A VBD puts an image into a drive. The memory of a suspended machine is a VDI, too. */
+/*
+ * Collects the disk images (VDIs), and those that a drive (VBD) attaches as a CD. Skips the VDI
+ * with a suspended VM's memory.
+ */
 static int list_images(const struct dc_xml *xml, struct xva_metadata *m, struct dc_err *err)
 {
     const struct dc_xml_element *objects =
@@ -90,7 +94,7 @@ static int list_images(const struct dc_xml *xml, struct xva_metadata *m, struct 
     return 0;
 }
 
-/* The image in a CD drive is listed, and not exported. */
+/* CD images are listed in ova.xml, but their data is not exported. */
 static bool is_disk(const struct xva_metadata *m, const struct xva_object *image)
 {
     for (size_t i = 0; i < m->n_cds; i++) {
@@ -164,15 +168,16 @@ enum xva_sum { XVA_SUM_UNKNOWN, XVA_SUM_XXH64, XVA_SUM_SHA1 };
 struct xva {
     enum { XVA_AT_START, XVA_IN_METADATA, XVA_IN_BLOCKS, XVA_IN_SUM } state;
     char folder[VALUE_SIZE];
-    uint64_t bytes, pos;  /* of the disk; delivered of it */
-    uint64_t block_bytes; /* of the first block, and of each that is left out */
-    uint64_t blocks;      /* numbers that are used up */
-    uint64_t zeros, left; /* still to come: before the block, and of it */
-    bool unchecked;       /* the checksum of the last block has not come */
-    enum xva_sum sum;     /* both are computed until the first one tells */
+    uint64_t bytes, pos;  /* Disk size, and bytes delivered. */
+    uint64_t block_bytes; /* Size of the first block, and of every omitted one. */
+    uint64_t blocks;      /* Next expected block number. */
+    uint64_t zeros, left; /* Zeros to deliver before the current block, and bytes left in it. */
+    bool unchecked;       /* The last block's checksum has not been read yet. */
+    /* Both kinds are computed until the first checksum file shows which is used. */
+    enum xva_sum sum;
     XXH64_state_t xxh64;
     struct dc_digest *sha1;
-    char *text; /* of ova.xml or a checksum */
+    char *text; /* Content of ova.xml or of a checksum file. */
     size_t text_bytes, text_have;
 };
 
@@ -284,7 +289,10 @@ static int refuse_block(const struct xva *x, uint64_t number, const char *what,
                    x->folder, number, what);
 }
 
-/* The oldest exports have no checksums between their blocks. */
+/*
+ * Returns true if the last block lacks a checksum although earlier ones had one. The oldest
+ * exports have none at all.
+ */
 static bool lacks_sum(const struct xva *x)
 {
     return x->unchecked && x->sum != XVA_SUM_UNKNOWN;
@@ -327,7 +335,7 @@ static int take_file(struct xva *x, const struct dc_wrapped *file, struct dc_err
                                                                 : XVA_SUM_UNKNOWN;
     if (number >= x->blocks)
         return refuse_block(x, number, "is missing, or comes after its checksum", err);
-    /* Some tools write both kinds. */
+    /* Some tools write both kinds of checksum. Use only the first. */
     if (sum == XVA_SUM_UNKNOWN || (x->sum != XVA_SUM_UNKNOWN && sum != x->sum))
         return 0;
     if (number + 1 != x->blocks)
@@ -354,7 +362,7 @@ static int compare_sum(struct xva *x, struct dc_err *err)
     return refuse_block(x, x->blocks - 1, "does not match its checksum", err);
 }
 
-/* The last block may be filled up with zeros. */
+/* Delivers data from the current block. The last block may be padded with zeros. */
 static enum dc_pull read_block(struct xva *x, struct wrapper_reader *r, struct dc_span *span,
                                struct dc_err *err)
 {
@@ -383,7 +391,7 @@ static enum dc_pull read_block(struct xva *x, struct wrapper_reader *r, struct d
     return got;
 }
 
-/* SPAN: a step is done, which may have left span->len at 0. */
+/* Performs one step. DC_PULL_SPAN means progress, even if `span->len` is 0. */
 static enum dc_pull take_step(struct xva *x, struct wrapper_files *f, struct wrapper_reader *r,
                               struct dc_span *span, struct dc_err *err)
 {

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * wrapper/zip.c - zip archives: their headers, and files whose sizes follow them. Source: PKWARE's APPNOTE.TXT 6.3.10.
- */
+/* wrapper/zip.c - parses zip headers and data descriptors. See PKWARE's APPNOTE.TXT 6.3.10. */
 #include "wrapper/zip.h"
 
 #include <string.h>
 
 #include "base/num.h"
 
-/* --- Little-endian fields, and those for which they are too small --- */
+/* --- Headers and their Zip64 extensions --- */
 
 #define LOCAL   0x04034b50u
 #define CENTRAL 0x02014b50u
@@ -31,7 +29,7 @@ size_t zip_record_bytes(const uint8_t *at)
                                       dc_le16(at + 30) + dc_le16(at + 32);
 }
 
-/* A field that is all ones stands in the extra field instead, in this order. */
+/* Replaces a field that is all ones with the next 64-bit value from the Zip64 extra field. */
 static bool take_large(uint64_t *field, const uint8_t **at, const uint8_t *end)
 {
     if (*field != UINT32_MAX)
@@ -43,7 +41,7 @@ static bool take_large(uint64_t *field, const uint8_t **at, const uint8_t *end)
     return true;
 }
 
-/* APPNOTE 4.5.3: "Zip64 Extended Information Extra Field". */
+/* Applies the "Zip64 Extended Information Extra Field" (APPNOTE 4.5.3). */
 static int take_extra(const uint8_t *at, size_t len, struct zip_file *f, struct dc_err *err)
 {
     const uint8_t *end = at + len;
@@ -93,11 +91,11 @@ int zip_tail_parse(const uint8_t *tail, size_t len, struct zip_directory *ret,
                    struct dc_err *err)
 {
     for (size_t i = len >= END_BYTES ? len - END_BYTES + 1 : 0; i-- > 0;) {
-        /* Behind the comment may be more, such as the end of a line that a script has added. */
+        /* Allow extra bytes after the comment, such as a newline added by a script. */
         if (dc_le32(tail + i) != END || dc_le16(tail + i + 20) > len - i - END_BYTES)
             continue;
-        if (dc_le16(tail + i + 4) != 0 &&
-            dc_le16(tail + i + 4) != UINT16_MAX) /* the number of this part */
+        /* This field is the part number of a split zip. */
+        if (dc_le16(tail + i + 4) != 0 && dc_le16(tail + i + 4) != UINT16_MAX)
             return dc_fail(err, DC_UNSUPPORTED, 0, ZIP_IN_PARTS);
         struct zip_directory d = {.off = dc_le32(tail + i + 16), .len = dc_le32(tail + i + 12)};
         const uint8_t *locator = i >= LOCATOR_BYTES ? tail + i - LOCATOR_BYTES : NULL;
@@ -121,13 +119,16 @@ int zip_end64_parse(const uint8_t *at, struct zip_directory *ret, struct dc_err 
     return 0;
 }
 
-/* --- The content of a file in a streamed zip whose sizes follow it --- */
+/* --- Streamed members with data descriptors --- */
 
 #define SIGNATURE "PK\7\10"
-/* Signature, CRC, and two sizes of 4 or of 8 bytes. The signature of the next header tells which. */
+/*
+ * A descriptor has a signature, a CRC and two sizes of 4 or 8 bytes. The position of the next
+ * header's signature shows which.
+ */
 enum { CRC_AT = 4, STORED_AT = 8, NARROW = 16, WIDE = 24, SIGNATURE_BYTES = 4 };
 
-/* How many of the first `most` bytes are before anything that may become a signature. */
+/* Returns the number of bytes, up to `most`, before the first possible descriptor signature. */
 static size_t count_plain(const uint8_t *data, size_t len, size_t most)
 {
     for (const uint8_t *at = data; (at = memchr(at, 'P', most - (size_t)(at - data))); at++) {
