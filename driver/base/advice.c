@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/advice.c - the remedy for each problem, in the terms of each user interface. */
+/*
+ * base/advice.c - tells the user how to fix an error, using the options or fields of their
+ * interface.
+ */
 #include "base/advice.h"
 
 #include <stdio.h>

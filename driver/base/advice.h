@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/advice.h - the remedy for each problem, in the terms of each user interface. */
+/*
+ * base/advice.h - tells the user how to fix an error, using the options or fields of their
+ * interface.
+ */
 #pragma once
 #include <stdbool.h>
 
@@ -23,12 +26,18 @@ struct dc_audience {
 
 #define DC_ADVICE_SIZE 336
 
-/* The text to append to the cause: ". " and a sentence, or "" if there is none. Returns ret. */
+/*
+ * Writes the advice to append to an error message: ". " and a sentence, or "" if there is no
+ * advice. Returns ret.
+ */
 const char *dc_advise(enum dc_problem problem, struct dc_audience to, char ret[DC_ADVICE_SIZE]);
-/* Append the remedy, and clear the problem so that no other layer adds a second one. */
+/*
+ * Appends the advice to the message, and clears the error's problem code so that no other layer
+ * adds advice again.
+ */
 void dc_err_advise(struct dc_err *err, enum dc_interface interface);
 
-/* --- For rare errors, which include their remedy --- */
+/* --- Advice that is written directly into the messages of rare errors --- */
 
 #define DC_OPTION_OR_FIELD(option, field) option " (decant copy) or " field " (Import, Upload)"
 #define DC_MORE_MEMORY                    "allow more with --memory (decant copy) or --fill-memory (decant-node)"

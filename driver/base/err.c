@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/err.c - why an operation failed, in one value that owns no memory. */
+/* base/err.c - error values, which are self-contained and own no memory. */
 #include "base/err.h"
 
 #include <assert.h>
@@ -13,11 +13,11 @@
 #include "base/num.h"
 #include "base/text/text.h"
 
-/* At the end of dc_err.msg. */
+/* Extra error fields, stored in the last bytes of dc_err.msg. */
 struct __attribute__((packed)) fields {
     uint16_t http_status : 10;
     uint16_t checksum_differs : 1;
-    uint16_t remedy : 5; /* DC_REMEDY_NONE: that of the kind */
+    uint16_t remedy : 5; /* DC_REMEDY_NONE selects the kind's default. */
     uint8_t problem;
 };
 
@@ -45,7 +45,10 @@ static const struct {
 #undef X
 };
 
-/* Append as much as fits, without half a UTF-8 character: the text goes into protobuf strings. */
+/*
+ * Appends as much text as fits without splitting a character, because protobuf strings must be
+ * valid UTF-8.
+ */
 static void msg_add(struct dc_err *err, const char *text)
 {
     size_t at = strlen(err->msg), len = strlen(text),
@@ -61,8 +64,9 @@ static void msg_add(struct dc_err *err, const char *text)
 }
 
 /*
- * Start the message anew from a format. Formatted twice as long as kept, then cut cleanly. Names and
- * answers from elsewhere are in it, and people read it on terminals and in Events.
+ * Replaces the message. It may quote untrusted names and responses and is shown on terminals
+ * and in Events, so control characters are escaped. The oversized buffer lets truncation happen
+ * at a character boundary.
  */
 __attribute__((format(printf, 2, 0))) static void msg_format(struct dc_err *err,
                                                              const char *fmt, va_list ap)
@@ -73,7 +77,7 @@ __attribute__((format(printf, 2, 0))) static void msg_format(struct dc_err *err,
     (void)dc_visible_copy(text, err->msg, TEXT_SIZE);
 }
 
-/* A program of its own may have filled all of `msg` with text. */
+/* Returns the extra fields, or zeros if an external program filled all of `msg` with text. */
 static struct fields get_fields(const struct dc_err *err)
 {
     struct fields fields = {0};
@@ -193,7 +197,7 @@ enum dc_err_kind dc_err_kind_of(const char *reason)
     return DC_INTERNAL;
 }
 
-/* --- The fields beside the kind --- */
+/* --- Extra error fields --- */
 
 const char *dc_remedy_code(enum dc_remedy remedy)
 {
@@ -272,7 +276,10 @@ bool dc_err_checksum_differs(const struct dc_err *err)
     return get_fields(err).checksum_differs;
 }
 
-/* Only a person can correct the source, its credentials or the size. All else may pass, however long it takes. */
+/*
+ * Returns the default remedy for an error kind. Problems with the source, credentials or
+ * storage need the user. Anything else may eventually clear up, and is retried.
+ */
 static enum dc_remedy get_kind_remedy(enum dc_err_kind kind)
 {
     static const enum dc_remedy remedies[DC_LEN(kinds)] = {
@@ -303,7 +310,7 @@ bool dc_err_is_temporary(const struct dc_err *err)
     return dc_err_retryable(err->kind) || get_fields(err).remedy == DC_REMEDY_RETRY;
 }
 
-/* --- Between processes, and on disk --- */
+/* --- Serialisation --- */
 
 struct dc_err_record dc_err_to_record(const struct dc_err *err)
 {
@@ -316,12 +323,15 @@ struct dc_err_record dc_err_to_record(const struct dc_err *err)
                                   .problem = dc_err_problem(err)};
 }
 
-/* The only place that reads the text of an error: version 0.1 has said these things in no other way. */
+/*
+ * Recovers the HTTP status and checksum flag from a version 0.1 message, which had no fields
+ * for them. No other code parses error messages.
+ */
 static void recover_released_fields(const char *message, struct dc_err *err)
 {
     static const char answers[] = " answers ";
 
-    /* Not our text: that of version 0.1. */
+    /* This must match the wording of version 0.1. */
     if (err->kind == DC_CORRUPT && strstr(message, "the checksum of the source is "))
         (void)dc_err_set_checksum_differs(err);
     for (const char *at = message; (at = strstr(at, answers)) != NULL;) {

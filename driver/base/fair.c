@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/fair.c - what is bounded is shared by namespaces: none can take so much that others get nothing.
+ * base/fair.c - shares a limited resource between namespaces so that none can starve the
+ * others.
  *
- * The rule is that of switches with shared buffers: A. K. Choudhury, E. L. Hahne, "Dynamic queue length
- * thresholds for shared-memory packet switches", 1998, with alpha = 1.
+ * The algorithm is from A. K. Choudhury and E. L. Hahne, "Dynamic queue length thresholds for
+ * shared-memory packet switches", 1998, with alpha = 1.
  */
 #include "base/fair.h"
 

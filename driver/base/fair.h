@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/fair.h - what is bounded is shared by namespaces: none can take so much that others get nothing. */
+/*
+ * base/fair.h - shares a limited resource between namespaces so that none can starve the
+ * others.
+ */
 #pragma once
 #include <stdbool.h>
 
-/* Of two claims, "namespace/name". */
+/* Returns whether two PVCs, given as "namespace/name", are in the same namespace. */
 bool dc_same_namespace(const char *claim, const char *other);
 /*
- * May a namespace that has `own` of the `all` places taken take another one, of max? As long as more are
- * free than it has: a single one gets half, each of two a third, and a newcomer always finds room.
+ * Returns whether a namespace may take another slot when it holds `own` slots and `all` of
+ * `max` are in use. It may while more slots are free than it holds. A single namespace thus
+ * gets half and two get a third each, which leaves room for newcomers.
  */
 bool dc_fair_room(unsigned own, unsigned all, unsigned max);

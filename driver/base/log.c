@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/log.c - one logging call, with fields: level=info room=fill msg="..." key=value */
+/* base/log.c - structured logging, in the form: level=info room=fill msg="..." key=value */
 #include "decant/log.h"
 
 #include <stdarg.h>
@@ -15,18 +15,18 @@
 
 static const char *const level_names[] = {"debug", "info", "warn", "error"};
 
-/* The two globals: read on every line, from any thread. */
+/* These are atomic because any thread reads them for every log line. */
 static _Atomic int threshold = DC_LOG_INFO;
-static _Atomic(const struct dc_log_writer *) writer; /* NULL: standard error */
+static _Atomic(const struct dc_log_writer *) writer; /* NULL means standard error. */
 
 struct line {
     size_t len;
-    char text[LINE_MAX_BYTES + 1]; /* with a NUL for writers */
+    char text[LINE_MAX_BYTES + 1]; /* The extra byte holds the NUL for custom writers. */
 };
 
 static void line_add(struct line *l, const char *s, size_t len)
 {
-    size_t room = LINE_MAX_BYTES - 1 - l->len; /* one kept for the newline */
+    size_t room = LINE_MAX_BYTES - 1 - l->len; /* Reserve one byte for the newline. */
 
     if (len > room)
         len = room;
@@ -109,7 +109,7 @@ static void line_end(struct line *l, enum dc_log_level level)
         to->line(to->arg, level, l->text, l->len);
         return;
     }
-    /* Nowhere to tell that the log itself cannot be written. */
+    /* There is nowhere to report a failure to write the log. */
     ssize_t ignored = write(STDERR_FILENO, l->text, l->len);
     (void)ignored;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/num.c - numbers: zero detection, decimal parsing, sizes for people. */
+/* base/num.c - zero detection, and parsing and formatting of numbers and sizes. */
 #include "base/num.h"
 
 #include <stdio.h>
@@ -9,7 +9,9 @@ bool dc_all_zero(const void *p, size_t len)
 {
     const uint8_t *b = p;
 
-    /* memcmp against itself shifted by one: glibc's vector code does the work. */
+    /*
+     * Compare the buffer with itself shifted by one byte, to use glibc's vectorised memcmp().
+     */
     return len == 0 || (b[0] == 0 && memcmp(b, b + 1, len - 1) == 0);
 }
 
@@ -55,8 +57,8 @@ const char *dc_size_text(uint64_t bytes, char ret[DC_SIZE_TEXT])
 
 struct suffix {
     const char *text;
-    int exponent; /* of 10   */
-    int power;    /* of 1024 */
+    int exponent; /* Power of 10. */
+    int power;    /* Power of 1024. */
 };
 
 static const struct suffix suffixes[] = {
@@ -65,7 +67,10 @@ static const struct suffix suffixes[] = {
     {"Gi", 0, 3}, {"Ti", 0, 4}, {"Pi", 0, 5}, {"Ei", 0, 6},
 };
 
-/* Read "12.5" as 125 with one place. Digits past what 128 bits hold are refused. */
+/*
+ * Parses "12.5" as 125 with one decimal place. Returns the end of the number, or NULL if it has
+ * no digits or too many.
+ */
 static const char *digits_read(const char *s, unsigned __int128 *ret, int *ret_places)
 {
     unsigned __int128 n = 0;
@@ -77,7 +82,8 @@ static const char *digits_read(const char *s, unsigned __int128 *ret, int *ret_p
             dot = true;
             continue;
         }
-        if (++seen > 27) /* 10^27 x 1024^6 stays below 2^128 only after scaling: refuse early */
+        /* Keep n well within 128 bits. The caller checks for overflow as it scales n. */
+        if (++seen > 27)
             return NULL;
         n = n * 10 + (unsigned)(*s - '0');
         places += dot;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/num.h - foreign numbers: checked arithmetic, alignment, loads in either byte order. */
+/*
+ * base/num.h - helpers for untrusted numbers: checked arithmetic, alignment and endian-specific
+ * loads.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -9,7 +12,7 @@
 #define DC_MIB (1024 * DC_KIB)
 #define DC_GIB (1024 * DC_MIB)
 
-/* Arguments are evaluated twice: no calls in them. */
+/* These macros evaluate their arguments twice, so do not pass function calls. */
 #define DC_MIN(a, b)  ((a) < (b) ? (a) : (b))
 #define DC_MAX(a, b)  ((a) > (b) ? (a) : (b))
 #define DC_LEN(array) (sizeof(array) / sizeof((array)[0]))
@@ -18,7 +21,7 @@
 #define dc_container_of(ptr, type, member) \
     ((type *)(void *)((char *)(ptr)-offsetof(type, member)))
 
-/* a + b and a * b; false on overflow, and *ret is untouched. */
+/* Compute a + b and a * b. On overflow, they return false and leave *ret unchanged. */
 static inline bool dc_add(uint64_t a, uint64_t b, uint64_t *ret)
 {
     uint64_t r;
@@ -37,7 +40,10 @@ static inline bool dc_mul(uint64_t a, uint64_t b, uint64_t *ret)
     return true;
 }
 
-/* To a multiple of align, a power of two. Up must not overflow: the caller has checked. */
+/*
+ * Round n to a multiple of align, a power of two. The caller must ensure that rounding up does
+ * not overflow.
+ */
 static inline uint64_t dc_align_down(uint64_t n, uint64_t align)
 {
     return n & ~(align - 1);
@@ -84,16 +90,16 @@ static inline uint64_t dc_le64(const void *p)
 /* True when all len bytes are zero. */
 bool dc_all_zero(const void *p, size_t len);
 
-/* Decimal without sign or trailing text; false for anything else or overflow. */
+/* Parses an unsigned decimal number. Returns false on overflow or any non-digit. */
 bool dc_parse_u64(const char *s, uint64_t *ret);
 
 /*
- * A Kubernetes resource quantity in bytes ("10Gi", "1.5G", "100", "1e3"), rounded up to a
- * whole byte. False when it is none, negative, or above 2^63 - 1.
- * Kubernetes API reference, "Quantity", v1.36.
+ * Parses a Kubernetes quantity ("10Gi", "1.5G", "100", "1e3") into bytes, rounding up. Returns
+ * false if it is invalid, negative or above 2^63 - 1. See the Kubernetes API reference,
+ * "Quantity", v1.36.
  */
 bool dc_parse_quantity(const char *s, uint64_t *ret);
 
 #define DC_SIZE_TEXT 32
-/* "1.5 GiB" for people. */
+/* Formats a human-readable size, such as "1.50 GiB". Returns ret. */
 const char *dc_size_text(uint64_t bytes, char ret[DC_SIZE_TEXT]);

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/problem.h - common mistakes whose remedy depends on how the user has asked for the work.
+ * base/problem.h - codes for common user mistakes, whose fix depends on the interface in use.
  *
- * The code that detects one reports only the cause, and sets the problem as a field of the error.
- * The command or controller that addresses the user adds the remedy, in its own options or fields.
+ * The code that detects a mistake reports only the cause, and sets the problem code in the
+ * error. The command or controller that reports to the user adds advice in terms of its own
+ * options or fields.
  */
 #pragma once
 
-/* The codes go between processes and are stored. */
+/* The string codes are stored and sent between processes. */
 #define DC_PROBLEMS(X)                 \
     X(URL, "WrongURL")                 \
     X(CREDENTIALS, "WrongCredentials") \
@@ -25,5 +26,6 @@ enum dc_problem {
         DC_PROBLEM_COUNT
 };
 
-const char *dc_problem_code(enum dc_problem problem); /* static; "" for DC_PROBLEM_NONE */
-enum dc_problem dc_problem_of(const char *code);      /* code may be NULL */
+/* Returns a static string, which is "" for DC_PROBLEM_NONE. */
+const char *dc_problem_code(enum dc_problem problem);
+enum dc_problem dc_problem_of(const char *code); /* code may be NULL */

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/crypto/checksum_list.c - files with checksums, as publishers of images have them:
- * SHA256SUMS, CHECKSUM, disk.qcow2.sha256. Formats of lines: GNU coreutils, "cksum output
- * modes".
+ * base/crypto/checksum_list.c - parses checksum files such as SHA256SUMS. The line formats are
+ * described in the GNU coreutils manual, "cksum output modes".
  */
 #include "base/crypto/checksum_list.h"
 #include "base/text/text.h"
@@ -10,9 +9,9 @@
 #include <stdbool.h>
 #include <string.h>
 
-#define LINE_SIZE 4096 /* a longer one is no checksum and a path */
+#define LINE_SIZE 4096 /* Longer lines cannot be a checksum and a path, and are skipped. */
 
-/* Cuts the line. "": it names none. */
+/* Returns the file name in a checksum line, or "" if there is none. Modifies the line. */
 static const char *find_file_name(char *line)
 {
     char *name = line + strspn(line, " \t"), *open = name + strcspn(name, " (");
@@ -25,7 +24,7 @@ static const char *find_file_name(char *line)
     } else {
         name += strcspn(name, " \t");
         name += strspn(name, " \t");
-        name += *name == '*'; /* read in binary mode */
+        name += *name == '*'; /* sha256sum marks binary mode with '*'. */
     }
     for (size_t len = strlen(name); len > 0 && strchr(" \t\r", name[len - 1]);)
         name[--len] = '\0';
@@ -34,10 +33,12 @@ static const char *find_file_name(char *line)
 
 struct search {
     const char *name;
-    char best[DC_DIGEST_TEXT], last[DC_DIGEST_TEXT]; /* of the name; of any */
-    size_t lines;                                    /* with a checksum     */
-    bool is_beside; /* the best one is of a file in no subfolder, which outranks the others */
-    bool differs;   /* another line of that rank has another checksum */
+    /* The best checksum found for `name`, and the last checksum seen for any file. */
+    char best[DC_DIGEST_TEXT], last[DC_DIGEST_TEXT];
+    size_t lines; /* Number of lines that contain a checksum. */
+    /* `best` comes from a path without a directory, which takes priority over other matches. */
+    bool is_beside;
+    bool differs; /* Two matches of equal priority have different checksums. */
 };
 
 static void take_line(struct search *s, const char *text, size_t len)

@@ -1,20 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/crypto/checksum_list.h - files with checksums, as publishers of images have them:
- * SHA256SUMS, CHECKSUM, disk.qcow2.sha256.
+ * base/crypto/checksum_list.h - parses the checksum files published with images, such as
+ * SHA256SUMS, CHECKSUM or disk.qcow2.sha256.
  */
 #pragma once
 #include <stddef.h>
 
 #include "base/crypto/digest.h"
 
-/* In place of a checksum, and before a name: the checksum is in that file. */
+/* A checksum given as "file:NAME" is looked up in the checksum file NAME. */
 #define DC_CHECKSUM_IN_FILE "file:"
 
 /*
- * The checksum of the file `name`, as "ALG:HEX": of several the longest, and of a list with only one, that one. Lines are
- * those of sha256sum and its like, with --tag or without; others, such as those of a PGP signature, are skipped.
- * DC_NOT_FOUND: there is none. DC_BAD_INPUT: two lines contradict each other, or the text is in UTF-16.
+ * Finds the checksum of the file `name` and writes it as "ALG:HEX". If several lines match, the
+ * longest checksum wins. A list with a single checksum matches any name.
+ *
+ * Accepts the output of sha256sum and similar tools, with or without --tag, and skips other
+ * lines, such as a PGP signature. Fails with DC_NOT_FOUND if nothing matches, and with
+ * DC_BAD_INPUT if two lines conflict or the text is UTF-16.
  */
 int dc_checksum_list_find(const char *text, size_t len, const char *name,
                           char ret[DC_DIGEST_TEXT], struct dc_err *err);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/crypto/crc.c - by carry-less multiplication where the processor has it, else by a table.
+ * base/crypto/crc.c - computes CRCs with carry-less multiplication if the CPU supports it,
+ * otherwise with a table.
  *
- * Bit 63 of a word is x^0. A polynomial of 32 bits is taken times x^32, so that one code serves both widths.
+ * Bit 63 of a word is x^0. 32-bit polynomials are multiplied by x^32, so the same code handles
+ * both widths.
  */
 #include "base/crypto/crc.h"
 
@@ -15,7 +17,7 @@
 
 #define ONE (UINT64_C(1) << 63)
 
-enum { BLOCK = 64 }; /* bytes that are folded at once */
+enum { BLOCK = 64 }; /* Bytes folded per iteration. */
 
 static uint64_t multiply_by_x(const struct dc_crc *c, uint64_t a)
 {
@@ -60,7 +62,10 @@ bool dc_crc_init(struct dc_crc *c, const char *name)
     c->polynomial = known[k].polynomial;
     for (size_t i = 0; i < DC_LEN(c->table); i++)
         c->table[i] = multiply_words(c, i, ONE >> 8);
-    /* They move the two words of a vector a block ahead, but for one bit: the processor's product has that too many. */
+    /*
+     * These constants advance the two words of a vector by one block minus one bit. The CPU's
+     * carry-less multiplication adds the missing one-bit shift.
+     */
     c->fold[0] = dc_crc_place(c, ONE >> 7, BLOCK + 7);
     c->fold[1] = dc_crc_place(c, ONE >> 7, BLOCK - 1);
     return true;

@@ -3,8 +3,8 @@
 #include "base/crypto/digest.h"
 
 /*
- * The libcrypto calls below are deprecated since 3.0 in favour of EVP, whose state cannot be
- * taken out and put back. They run the same code as EVP does, with what the processor offers.
+ * The libcrypto calls below are deprecated since 3.0 in favour of EVP, but EVP's state cannot
+ * be saved and restored. Both use the same CPU-accelerated code.
  */
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <assert.h>
@@ -46,9 +46,13 @@ STEPS(sha512, SHA512)
 
 static const struct algorithm {
     const char *name;
-    size_t bytes, block; /* of the digest; that are computed at once */
-    /* Its part of union context, and two members of it: the libraries index and copy by them. */
-    size_t size, num_at, md_len_at; /* md_len_at 0: none */
+    size_t bytes, block; /* Digest size and block size. */
+    /*
+     * Size of the OpenSSL context, and the offsets of its `num` and `md_len` members. OpenSSL
+     * uses those as an index and a length, so dc_digest_load() must validate them. `md_len_at`
+     * is 0 if there is no such member.
+     */
+    size_t size, num_at, md_len_at;
     int (*init)(union context *c);
     int (*add)(union context *c, const void *data, size_t len);
     int (*finish)(union context *c, unsigned char *ret);
@@ -65,11 +69,11 @@ static const struct algorithm {
 
 struct dc_digest {
     const struct algorithm *algorithm;
-    uint64_t bytes; /* added */
+    uint64_t bytes; /* Bytes hashed so far. */
     union context c;
 };
 
-/* What dc_digest_save() writes: this, then so much of the context as is used. */
+/* Header written by dc_digest_save(). The algorithm's context follows. */
 struct saved {
     char name[8];
     uint64_t bytes;
@@ -130,11 +134,14 @@ static void pass_bytes(struct dc_digest_part *p, size_t len)
 
 static void add_alone(struct dc_digest_part *p, size_t len)
 {
-    (void)MD5_Update(&p->digest->c.md5, p->data, len); /* it cannot fail */
+    (void)MD5_Update(&p->digest->c.md5, p->data, len); /* Cannot fail. */
     pass_bytes(p, len);
 }
 
-/* As many whole blocks as all have. Lanes that are not needed repeat the first. */
+/*
+ * Hashes as many whole blocks as the shortest part contains. Unused SIMD lanes repeat the first
+ * part.
+ */
 static void add_in_lanes(struct dc_digest_part *parts, unsigned n)
 {
     uint32_t state[DC_MD5_LANES][4];
@@ -189,7 +196,7 @@ void dc_digest_add_md5s(const struct dc_digest_part *parts, unsigned n)
 
 /* --- Results --- */
 
-/* ret has 2 * len + 1 bytes. */
+/* ret must have room for 2 * len + 1 bytes. */
 static void write_hex(const uint8_t *bytes, size_t len, char *ret)
 {
     static const char digits[] = "0123456789abcdef";
@@ -283,7 +290,7 @@ int dc_sha256_hex(const void *data, size_t len, char ret[DC_SHA256_HEX], struct 
 
 bool dc_sha256_from_base64(const char *text, char ret[DC_DIGEST_TEXT])
 {
-    unsigned char bytes[33]; /* 44 characters, of which the last is '=' */
+    unsigned char bytes[33]; /* 44 base64 characters decode to 33 bytes, including padding. */
 
     if (strlen(text) != 44 || text[43] != '=' || text[42] == '=' ||
         EVP_DecodeBlock(bytes, (const unsigned char *)text, 44) != 33)
@@ -324,7 +331,7 @@ void dc_sha256_to_base64(const uint8_t bytes[DC_SHA256_BYTES], char ret[DC_SHA25
     (void)EVP_EncodeBlock((unsigned char *)ret, bytes, DC_SHA256_BYTES);
 }
 
-/* The one with so many hexadecimal digits; NULL: none. */
+/* Returns the algorithm whose digests have this many hex digits, or NULL. */
 static const struct algorithm *algorithm_by_digits(size_t digits)
 {
     for (size_t i = 0; i < DC_LEN(algorithms); i++)
@@ -336,7 +343,10 @@ static const struct algorithm *algorithm_by_digits(size_t digits)
 #define HEX    "0123456789abcdefABCDEF"
 #define AROUND " \t\r\n\"'"
 
-/* A name in front: "sha256:HEX", "sha256=HEX", or "SHA256 (FILE) = HEX" of BSD and of sha256sum --tag. */
+/*
+ * Parses and skips the algorithm name in "sha256:HEX", "sha256=HEX" or "SHA256 (FILE) = HEX"
+ * (BSD, sha256sum --tag). Returns NULL if text starts with no known name.
+ */
 static const struct algorithm *algorithm_take(const char **text)
 {
     size_t len = strcspn(*text, ": =(");
@@ -354,7 +364,7 @@ static const struct algorithm *algorithm_take(const char **text)
     return a;
 }
 
-/* What begins with the digits ends there, or goes on as a line of sha256sum, with the file's name. */
+/* Validates the hex digits of a checksum. A file name may follow them, but no further lines. */
 static int digits_check(const struct algorithm *a, const char *hex, size_t len,
                         struct dc_err *err)
 {

@@ -11,7 +11,9 @@
 
 struct dc_digest;
 
-/* algorithm: "md5", "sha1", "sha256" or "sha512"; anything else is DC_BAD_INPUT. */
+/*
+ * Creates a digest for "md5", "sha1", "sha256" or "sha512". Other names fail with DC_BAD_INPUT.
+ */
 int dc_digest_new(const char *algorithm, struct dc_digest **ret, struct dc_err *err);
 int dc_digest_add(struct dc_digest *d, const void *data, size_t len, struct dc_err *err);
 /* Write "algorithm:hex" of all bytes added so far. */
@@ -23,39 +25,52 @@ struct dc_digest_part {
     const uint8_t *data;
     size_t len;
 };
-/* Add each part to its own digest, which is an MD5. n: DC_MD5_LANES at most. */
+/* Adds each part to its own MD5 digest, in parallel. n must not exceed DC_MD5_LANES. */
 void dc_digest_add_md5s(const struct dc_digest_part *parts, unsigned n);
 
-uint64_t dc_digest_bytes(const struct dc_digest *d); /* added so far */
-/* Both of one algorithm. Cheap: 250 bytes. */
+/* Returns the number of bytes hashed so far. */
+uint64_t dc_digest_bytes(const struct dc_digest *d);
+/* Copies the state (about 250 bytes) between two digests of the same algorithm. */
 void dc_digest_copy(struct dc_digest *to, const struct dc_digest *from);
 
-#define DC_DIGEST_STATE 256 /* bytes, at most */
-/* What it knows so far, so that another process of the same build can go on. How many bytes. */
+#define DC_DIGEST_STATE 256 /* Maximum size of a saved state, in bytes. */
+/*
+ * Serialises the state so that another process of the same build can resume hashing. Returns
+ * the number of bytes written.
+ */
 size_t dc_digest_save(const struct dc_digest *d, uint8_t ret[DC_DIGEST_STATE]);
-/* Into one that is new; then dc_digest_bytes() says where to go on. DC_CORRUPT: it is none. */
+/*
+ * Loads a saved state into a new digest. dc_digest_bytes() then returns the offset to resume
+ * from. Fails with DC_CORRUPT if the state is invalid.
+ */
 int dc_digest_load(struct dc_digest *d, const void *state, size_t len, struct dc_err *err);
 
-#define DC_SHA256_HEX 65 /* digits and the NUL */
-/* SHA-256 of a short text, for a name that must fit into a path. */
+#define DC_SHA256_HEX 65 /* 64 hex digits and the NUL. */
+/* Writes the SHA-256 of data in hex. Useful for deriving a name that fits into a path. */
 int dc_sha256_hex(const void *data, size_t len, char ret[DC_SHA256_HEX], struct dc_err *err);
 
-/* "sha256:HEX" of the 32 bytes in base64, as HTTP has them. False: they are none. */
+/*
+ * Converts a base64 SHA-256, as sent in HTTP headers, to "sha256:HEX". Returns false if text is
+ * invalid.
+ */
 bool dc_sha256_from_base64(const char *text, char ret[DC_DIGEST_TEXT]);
 #define DC_SHA256_BYTES  32
-#define DC_SHA256_BASE64 45 /* characters and the NUL */
-/* The bytes of a digest "sha256:HEX" that was made here, and those as text. */
+#define DC_SHA256_BASE64 45 /* 44 characters and the NUL. */
+/*
+ * Convert a SHA-256 from "sha256:HEX", which must be well-formed, to bytes, and from bytes to
+ * hex or base64.
+ */
 void dc_sha256_bytes(const char *digest, uint8_t ret[DC_SHA256_BYTES]);
 void dc_sha256_to_hex(const uint8_t bytes[DC_SHA256_BYTES], char ret[DC_SHA256_HEX]);
 void dc_sha256_to_base64(const uint8_t bytes[DC_SHA256_BYTES], char ret[DC_SHA256_BASE64]);
-/* Of a digest with sha256: the checksum of what was added. Then it is as new. */
+/* Writes the result of a SHA-256 digest and resets the digest for reuse. */
 int dc_sha256_take(struct dc_digest *d, uint8_t ret[DC_SHA256_BYTES], struct dc_err *err);
 
 /*
- * A checksum as people have it, as "ALG:HEX" in lower case: that, the digits alone, whose number says
- * which algorithm it is, or a line of sha256sum and its like, with --tag or without; blanks, quotes and a
- * line break around it do not matter. DC_BAD_INPUT says which part is wrong and what was expected.
+ * Normalises a user-supplied checksum to lower-case "ALG:HEX". Accepts "ALG:HEX", bare hex
+ * digits (whose length selects the algorithm), or a line of sha256sum or a similar tool, with
+ * or without --tag. Surrounding whitespace and quotes are ignored. Fails with DC_BAD_INPUT.
  */
 int dc_checksum_parse(const char *text, char ret[DC_DIGEST_TEXT], struct dc_err *err);
-/* The same, or the name of an algorithm alone, which stays one. */
+/* Like dc_checksum_parse(), but also accepts a bare algorithm name and copies it to ret. */
 int dc_checksum_take(const char *text, char ret[DC_DIGEST_TEXT], struct dc_err *err);

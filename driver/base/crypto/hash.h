@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/crypto/hash.h - FNV-1a, 64 bits (http://www.isthe.com/chongo/tech/comp/fnv/). It tells
- * texts apart, and is no protection: collisions can be made. Labels in clusters hold its
- * values, so it must not change.
+ * base/crypto/hash.h - 64-bit FNV-1a (http://www.isthe.com/chongo/tech/comp/fnv/). It is not
+ * cryptographic: collisions can be constructed. Its values are stored in Kubernetes labels, so
+ * the function must not change.
  */
 #pragma once
 #include <stdint.h>
@@ -24,7 +24,7 @@ static inline uint64_t dc_hash_text(const char *text)
     return dc_hash_add_text(0xcbf29ce484222325u, text);
 }
 
-/* One more text, which ends the one before: "a" and "bc" differ from "ab" and "c". */
+/* Hashes a separator and then text, so that "a", "bc" and "ab", "c" give different results. */
 static inline uint64_t dc_hash_add_field(uint64_t hash, const char *text)
 {
     return dc_hash_add_text(dc_hash_add_byte(hash, 0), text);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/crypto/md5.c - MD5 in the forms of Content-MD5 and of ETags. */
+/* base/crypto/md5.c - MD5 as used in Content-MD5 and ETags. */
 #include "base/crypto/md5.h"
 
 #include <openssl/evp.h>

@@ -24,7 +24,10 @@ static const uint32_t sines[64] = {
 static const uint8_t rotations[4][4] = {
     {7, 12, 17, 22}, {5, 9, 14, 20}, {4, 11, 16, 23}, {6, 10, 15, 21}};
 
-/* Each step waits for b, the result of the last one: so b comes into each sum as late as it can. */
+/*
+ * Each step depends on b, the result of the previous step. Using b as late as possible shortens
+ * the dependency chain.
+ */
 __attribute__((always_inline)) static inline void run_block(words state[4], const words x[16])
 {
     words a = state[0], b = state[1], c = state[2], d = state[3];
@@ -71,7 +74,7 @@ __attribute__((always_inline)) static inline void run_blocks(
 }
 
 #ifdef __x86_64__
-/* It has one instruction for a rotation, and one for any function of three words. */
+/* AVX-512 has single instructions for rotation and for any three-input Boolean function. */
 __attribute__((target("avx512vl"))) static void run_with_avx512(
     uint32_t state[DC_MD5_LANES][4], const uint8_t *const data[DC_MD5_LANES], size_t blocks)
 {

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * base/crypto/pem.c - certificates, keys and signatures, over OpenSSL, and locals that own
- * them.
- */
+/* base/crypto/pem.c - OpenSSL wrappers for certificates, keys and signatures. */
 #include "base/crypto/pem.h"
 
 #include <openssl/bio.h>
@@ -27,7 +24,9 @@ X509 *dc_pem_read_cert(const char *pem)
     return x;
 }
 
-/* Without a callback an encrypted key would be asked for on the terminal. */
+/*
+ * Without this callback, OpenSSL would prompt on the terminal for an encrypted key's password.
+ */
 static int refuse_password(char *buf, int size, int writing, void *arg)
 {
     (void)buf, (void)size, (void)writing, (void)arg;
@@ -43,7 +42,7 @@ EVP_PKEY *dc_pem_read_key(const char *pem)
     return key;
 }
 
-/* --- Clients --- */
+/* --- Client certificates --- */
 
 static void store_free_at(X509_STORE **s)
 {
@@ -55,7 +54,7 @@ static void store_ctx_free_at(X509_STORE_CTX **s)
     X509_STORE_CTX_free(*s);
 }
 
-/* A bundle: while one authority follows another there are two. */
+/* Trusts every certificate in pem. The bundle contains two during a CA rotation. */
 static bool add_trusted_certs(X509_STORE *store, const char *pem)
 {
     DC_AUTO(dc_bio_free_at) BIO *b = BIO_new_mem_buf(pem, -1);
@@ -66,7 +65,7 @@ static bool add_trusted_certs(X509_STORE *store, const char *pem)
         n += X509_STORE_add_cert(store, ca) == 1;
         X509_free(ca);
     }
-    ERR_clear_error(); /* that there is no more */
+    ERR_clear_error(); /* Reaching the end of the bundle queues an error. */
     return n > 0;
 }
 
@@ -94,9 +93,9 @@ bool dc_pem_common_name(X509 *x, char *ret, size_t size)
     return n > 0 && (size_t)n == strlen(ret) && (size_t)n < size - 1;
 }
 
-/* --- What a certificate says of itself, for people who ask whether it is still good --- */
+/* --- Certificate details for diagnostics --- */
 
-/* A file of authorities has a handful; the system's has some hundred. */
+/* Limit on certificates per CA bundle. Even the system bundle has only a few hundred. */
 #define CA_MAX 1000
 
 static bool time_ms(const ASN1_TIME *time, int64_t *ret)
@@ -147,9 +146,9 @@ bool dc_x509_signed_by(const char *pem, const char *ca_pem)
     return found;
 }
 
-/* --- Signatures of texts, as tokens carry them --- */
+/* --- Token signatures --- */
 
-#define SIGN_MAX 1024u /* RSA with 8192 bits */
+#define SIGN_MAX 1024u /* Size of an RSA-8192 signature. */
 
 static void md_free_at(EVP_MD_CTX **m)
 {

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * base/crypto/pem.h - certificates, keys and signatures, over OpenSSL, and locals that own
- * them.
- */
+/* base/crypto/pem.h - OpenSSL wrappers for certificates, keys and signatures. */
 #pragma once
 #include <openssl/bio.h>
 #include <openssl/evp.h>
@@ -14,7 +11,7 @@
 #include "decant/cleanup.h"
 #include "decant/err.h"
 
-/* For DC_AUTO(). */
+/* Cleanup functions for DC_AUTO(). */
 static inline void dc_x509_free_at(X509 **x)
 {
     X509_free(*x);
@@ -31,40 +28,46 @@ static inline void dc_bio_free_at(BIO **b)
 }
 
 /*
- * The first certificate, or private key, in pem; the caller's to free. NULL: there is none that can be
- * read, or pem is NULL. An encrypted key cannot be read. OpenSSL's queue of errors is empty afterwards.
+ * Return the first certificate or private key in pem, which the caller must free. Return NULL
+ * if pem is NULL or contains no readable item. Encrypted keys are not supported. Both clear
+ * OpenSSL's error queue.
  */
 X509 *dc_pem_read_cert(const char *pem);
 EVP_PKEY *dc_pem_read_key(const char *pem);
 
 /*
- * Whether x is valid now, for a TLS client, and signed by one of the authorities in ca_pem, a bundle.
- * DC_DENIED: it is not; DC_INTERNAL: ca_pem has no certificate.
+ * Checks that x is a currently valid TLS client certificate, signed by a CA in the bundle
+ * ca_pem. Fails with DC_DENIED if not, and with DC_INTERNAL if ca_pem contains no certificate.
  */
 int dc_pem_check_client(X509 *x, const char *ca_pem, struct dc_err *err);
-/* The common name; false: there is none, or it does not fit. */
+/* Copies the subject's common name. Returns false if it is missing or does not fit. */
 bool dc_pem_common_name(X509 *x, char *ret, size_t size);
 
-/* --- What a certificate says of itself, for people who ask whether it is still good --- */
+/* --- Certificate details for diagnostics --- */
 
 struct dc_x509 {
-    char name[64]; /* the common name; what is no plain letter is a question mark */
-    int64_t not_before_ms, not_after_ms; /* since 1970 */
+    char name[64]; /* The common name, with '?' for anything but printable ASCII. */
+    int64_t not_before_ms, not_after_ms; /* Unix time. */
 };
 
-/* The first certificate of a PEM text. DC_BAD_INPUT: there is none that can be read. */
+/* Parses the first certificate in pem. Fails with DC_BAD_INPUT if none is readable. */
 int dc_x509_parse(const char *pem, struct dc_x509 *ret, struct dc_err *err);
-/* Whether one of the certificates in ca_pem has signed it. Dates and purposes are not looked at. */
+/* Returns whether a certificate in ca_pem signed the one in pem. Ignores dates and purposes. */
 bool dc_x509_signed_by(const char *pem, const char *ca_pem);
 
-/* --- Signatures of texts, as tokens carry them --- */
+/* --- Token signatures --- */
 
-/* base64url without padding (RFC 4648, section 5); malloc'ed. NULL: out of memory. */
+/*
+ * Encodes data as unpadded base64url (RFC 4648, section 5). Returns a malloc'ed string, or NULL
+ * if out of memory.
+ */
 char *dc_base64url(const void *data, size_t len);
-/* What is signed of a text; NULL: the text itself, for the algorithm has a digest of its own. */
+/*
+ * Returns the digest to use when signing with key, or NULL for EdDSA, which hashes internally.
+ */
 const EVP_MD *dc_signature_digest(const EVP_PKEY *key);
 /*
- * The signature of text in base64url, by SHA-256 and the key's own algorithm (Ed25519: its own digest);
- * malloc'ed. NULL: out of memory, or the key cannot sign.
+ * Signs text with key, using SHA-256 unless the key is EdDSA. Returns the signature as a
+ * malloc'ed base64url string, or NULL if out of memory or the key cannot sign.
  */
 char *dc_signature(EVP_PKEY *key, const char *text);

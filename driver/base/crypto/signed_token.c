@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/crypto/signed_token.c - texts signed with a TLS key. */
+/* base/crypto/signed_token.c - tokens signed with a TLS key. */
 #include "base/crypto/signed_token.h"
 
 #include <errno.h>
@@ -22,7 +22,7 @@
 #define PEM_MAX  (64u * 1024)
 #define TEXT_MAX 2048u
 #define CERT_MAX 3072u
-#define SIGN_MAX 1024u /* RSA with 8192 bits */
+#define SIGN_MAX 1024u /* Size of an RSA-8192 signature. */
 #define B64(n)   (((n) + 2) / 3 * 4 + 1)
 
 struct bytes {
@@ -76,7 +76,7 @@ static int read_pem(const char *dir, const char *name, char **ret, struct dc_err
 
     if (fd < 0)
         return dc_fail(err, DC_DEVICE, errno, "open %s", dir);
-    /* A mounted Secret is symbolic links, which dc_file_read() does not follow. */
+    /* The files of a mounted Secret are symlinks, which dc_file_read() does not follow. */
     dc_autoclose int file = openat(fd, name, O_RDONLY | O_CLOEXEC);
     if (file < 0)
         return dc_fail(err, DC_DEVICE, errno, "open %s/%s", dir, name);
@@ -90,7 +90,7 @@ static int read_pem(const char *dir, const char *name, char **ret, struct dc_err
     return 0;
 }
 
-/* --- Making --- */
+/* --- Creating tokens --- */
 
 static int join_token(const char *text, const struct bytes *cert, const char *signature,
                       char **ret, struct dc_err *err)
@@ -136,7 +136,7 @@ int dc_pass_make_from(const char *dir, const char *text, char **ret, struct dc_e
     return rc == 0 ? 0 : dc_wrap(err, "%s", dir);
 }
 
-/* --- Checking --- */
+/* --- Verifying tokens --- */
 
 static int check_cert(X509 *x, const char *ca_pem, const char *common_name, struct dc_err *err)
 {
@@ -161,7 +161,7 @@ static bool is_signed(X509 *x, const char *text, const struct bytes *signature)
                             (const unsigned char *)message, strlen(message)) == 1;
 }
 
-/* Three parts behind the prefix. */
+/* Decodes the three parts that follow the prefix. Returns false if the token is malformed. */
 static bool split_token(const char *pass, struct bytes *text, struct bytes *cert,
                         struct bytes *signature)
 {

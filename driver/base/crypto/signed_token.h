@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/crypto/signed_token.h - a short text that its maker signs with its TLS key, for whoever
- * has the authority's certificate: "decant1.TEXT.CERTIFICATE.SIGNATURE", each of the three in
- * base64url.
+ * base/crypto/signed_token.h - tokens signed with the issuer's TLS key, which anyone with the
+ * CA certificate can verify. The format is "decant1.TEXT.CERTIFICATE.SIGNATURE", with each part
+ * in base64url.
  *
- * The certificate travels along, so nobody needs the maker's, and a rotated one needs no care. The
- * signature is SHA-256 with the key's own algorithm (Ed25519: its own digest), over
- * "decant-pass-1\n" and the text: no TLS signature looks like that.
+ * The token includes the issuer's certificate, so verifiers need no copy and rotation needs no
+ * special handling. The signature uses SHA-256 unless the key is EdDSA. It covers
+ * "decant-pass-1\n" followed by the text, so it cannot be mistaken for a TLS signature.
  */
 #pragma once
 #include <stdbool.h>
@@ -14,24 +14,28 @@
 #include "decant/err.h"
 
 /*
- * The name of the pod that takes what is sent to an Upload ("namespace/name"): as its host in DNS, and
- * in its certificate. DC_INTERNAL.
+ * Derives the host name of the pod that receives the data of an Upload ("namespace/name"). The
+ * name is used in DNS and in the pod's certificate. Can fail with DC_INTERNAL.
  */
 #define DC_UPLOAD_HOST_SIZE 48 /* "decant-upload-", 32 digits and the NUL */
 int dc_upload_host(const char *upload, char ret[DC_UPLOAD_HOST_SIZE], struct dc_err *err);
 
-#define DC_PASS_MAX 8192 /* bytes of a whole pass */
+#define DC_PASS_MAX 8192 /* Maximum size of a token, in bytes. */
 
-/* Does it begin like one? */
+/* Returns whether s starts with the token prefix. */
 bool dc_pass_is(const char *s);
-/* Sign; certificate and key are PEM texts. *ret is from malloc. DC_BAD_INPUT, DC_INTERNAL. */
+/*
+ * Creates a token for text from a PEM certificate and key. The caller frees *ret. Fails with
+ * DC_BAD_INPUT or DC_INTERNAL.
+ */
 int dc_pass_make(const char *crt, const char *key, const char *text, char **ret,
                  struct dc_err *err);
-/* The same with tls.crt and tls.key of dir. Also DC_DEVICE. */
+/* Like dc_pass_make(), but reads tls.crt and tls.key from dir. Can also fail with DC_DEVICE. */
 int dc_pass_make_from(const char *dir, const char *text, char **ret, struct dc_err *err);
 /*
- * The text of a pass whose certificate is for common_name, is valid now, and is vouched for by one of
- * the authorities in ca.crt of dir. DC_DENIED: it is not, or the signature is wrong.
+ * Verifies a token and returns its text, which the caller frees. The token's certificate must
+ * be issued to common_name, currently valid, and signed by a CA in dir/ca.crt. Fails with
+ * DC_DENIED if the certificate or the signature is invalid.
  */
 int dc_pass_check(const char *dir, const char *common_name, const char *pass, char **ret_text,
                   struct dc_err *err);

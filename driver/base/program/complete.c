@@ -11,7 +11,7 @@ static void offer_word(const char *word, size_t len, const char *typed, FILE *ou
         fprintf(out, "%.*s\n", (int)len, word);
 }
 
-/* choices: "a|b|c". */
+/* Prints the entries of `choices` ("a|b|c") that start with `typed`. */
 static void offer_choices(const char *choices, const char *typed, FILE *out)
 {
     while (*choices) {
@@ -53,7 +53,7 @@ static void offer_options(const struct dc_program *p, const char *typed, FILE *o
     offer_choices("--help", typed, out);
 }
 
-/* The option in "--name=VALUE", or NULL. */
+/* Returns the option if `typed` has the form "--name=VALUE", otherwise NULL. */
 static const struct dc_opt *find_joined_option(const struct dc_program *p, const char *typed)
 {
     for (const struct dc_opt *o = p->opts; o->name && dc_starts_with(typed, "--"); o++)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/program/help.c - the tables of options for people: --help, a page for man(1), bash
- * completion.
+ * base/program/help.c - generates --help, the man page and shell completion scripts from the
+ * option tables.
  */
 #include <string.h>
 
@@ -9,7 +9,7 @@
 
 #define HELP_WIDTH 80
 
-/* A paragraph, wrapped. */
+/* Prints an indented paragraph, wrapped at HELP_WIDTH. */
 static void help_wrap(const char *text, size_t indent, FILE *out)
 {
     size_t col = indent;
@@ -110,9 +110,9 @@ void dc_tool_overview(const struct dc_tool *t, FILE *out)
             t->name, t->name);
 }
 
-/* --- man(1): the macros of man(7) --- */
+/* --- The man page, using the macros of man(7) --- */
 
-/* Text that troff leaves as it is. */
+/* Prints text, escaped for troff. */
 static void man_text(const char *text, FILE *out)
 {
     if (*text == '.' || *text == '\'')

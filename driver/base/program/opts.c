@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/program/opts.c - command-line settings as one table. */
+/* base/program/opts.c - table-driven command-line parsing. */
 #include "base/program/opts.h"
 
 #include <errno.h>
@@ -29,7 +29,7 @@ static const struct dc_opt *opt_lettered(const struct dc_program *p, char letter
     return NULL;
 }
 
-/* "90", "90s", "5m" or "1h30m". */
+/* Parses "90", "90s", "5m" or "1h30m" into seconds. */
 static bool parse_duration(const char *text, uint64_t *ret_s)
 {
     if (dc_parse_u64(text, ret_s))
@@ -47,7 +47,7 @@ static bool parse_duration(const char *text, uint64_t *ret_s)
     return true;
 }
 
-/* A Kubernetes quantity, whose unit may also be written as in 1GB or 1GiB. */
+/* Parses a Kubernetes quantity, also accepting units such as 1GB or 1GiB. */
 static bool parse_size(const char *text, uint64_t *ret)
 {
     const size_t len = strlen(text);
@@ -80,7 +80,7 @@ static int number_set(const struct dc_opt *o, const char *value, struct dc_err *
     return 0;
 }
 
-/* Is value one of "a|b|c", and which? */
+/* Stores the index of value among the option's choices ("a|b|c"). */
 static int choice_set(const struct dc_opt *o, const char *value, struct dc_err *err)
 {
     const char *at = o->arg;
@@ -127,10 +127,10 @@ static int opt_set(const struct dc_opt *o, const char *value, struct dc_err *err
 
 struct parse {
     const struct dc_program *p;
-    int argc, i; /* i: the word that is looked at; ends on the last one used */
+    int argc, i; /* i indexes the current argument, and advances over an option's value. */
     char **argv;
-    uint64_t seen;  /* options, one bit each */
-    size_t n_words; /* taken */
+    uint64_t seen;  /* One bit for each option given. */
+    size_t n_words; /* Positional arguments parsed so far. */
     bool words_only, wants_help;
     struct dc_command_place place;   /* all zero for a program without commands */
     const struct dc_opt *unfinished; /* the last option, if its value is missing */
@@ -154,7 +154,7 @@ static int word_take(struct parse *w, struct dc_err *err)
     return 0;
 }
 
-/* value: what stands behind the option in the same word; NULL: nothing does. */
+/* Sets an option. `value` is the value attached to it, as in --name=VALUE, or NULL. */
 static int opt_give(struct parse *w, const struct dc_opt *o, const char *value,
                     struct dc_err *err)
 {
@@ -184,7 +184,7 @@ static int opt_take(struct parse *w, struct dc_err *err)
     return opt_give(w, o, value, err);
 }
 
-/* "-n VALUE", "-nVALUE", "-n=VALUE", and flags together: "-Aw". */
+/* Parses short options: "-n VALUE", "-nVALUE", "-n=VALUE", or combined flags as in "-Aw". */
 static int letters_take(struct parse *w, struct dc_err *err)
 {
     const char *arg = w->argv[w->i];
@@ -249,7 +249,7 @@ static enum dc_opts_answer usage_wrong(const char *name, const struct dc_err *er
     return DC_OPTS_EXIT_USAGE;
 }
 
-/* What was asked for has to have got there. */
+/* Flushes stdout and reports a write error, so that lost output does not look like success. */
 static enum dc_opts_answer finish_output(const char *name)
 {
     errno = 0;
@@ -288,7 +288,10 @@ enum dc_opts_answer dc_opts_parse(const struct dc_program *program, int argc, ch
 
 /* --- Tools with several commands --- */
 
-/* The command is not known yet, so the first one that has this option decides. */
+/*
+ * Returns whether the option consumes the next argument. The subcommand is not known yet, so
+ * use the first one that has the option.
+ */
 static bool takes_next_argument(const struct dc_tool *tool, const char *arg)
 {
     for (const struct dc_program *p = tool->commands; p->name; p++) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/program/opts.h - command-line settings as one table: it feeds parsing, range checks,
- * --help and the manual page.
+ * base/program/opts.h - table-driven command-line options. One table drives parsing, range
+ * checks, --help and the man page.
  */
 #pragma once
 #include <stdbool.h>
@@ -12,46 +12,47 @@
 #include "decant/err.h"
 
 enum dc_opt_kind {
-    DC_OPT_FLAG,     /* bool *: --name */
-    DC_OPT_STRING,   /* const char **: --name VALUE, borrowed from argv */
-    DC_OPT_U64,      /* uint64_t *: --name N, within min..max */
-    DC_OPT_SIZE,     /* uint64_t *: --name SIZE, bytes as a quantity, within min..max */
-    DC_OPT_LIST,     /* struct dc_opt_list *: --name VALUE, may be repeated */
-    DC_OPT_CHOICE,   /* unsigned *: --name WORD, the place of WORD in arg, "red|green|blue" */
+    DC_OPT_FLAG,   /* bool *: --name */
+    DC_OPT_STRING, /* const char **: --name VALUE, borrowed from argv */
+    DC_OPT_U64,    /* uint64_t *: --name N, within min..max */
+    DC_OPT_SIZE,   /* uint64_t *: --name SIZE, bytes as a quantity, within min..max */
+    DC_OPT_LIST,   /* struct dc_opt_list *: --name VALUE, may be repeated */
+    /* unsigned *: --name WORD, stored as the index of WORD in `arg` ("red|green|blue") */
+    DC_OPT_CHOICE,
     DC_OPT_DURATION, /* uint64_t *: --name 1h30m, in seconds, within min..max */
 };
 
 #define DC_OPT_LIST_MAX 32
 struct dc_opt_list {
-    const char *item[DC_OPT_LIST_MAX + 1]; /* borrowed from argv; NULL ends it */
+    const char *item[DC_OPT_LIST_MAX + 1]; /* NULL-terminated. Borrowed from argv. */
     size_t n;
 };
 
 struct dc_opt {
     const char *name; /* without "--"; NULL ends the table */
-    char letter;      /* 'n': -n is the same; 0: there is none */
+    char letter;      /* The short option, such as 'n' for -n, or 0. */
     enum dc_opt_kind kind;
-    void *value;     /* holds the default before parsing                        */
-    const char *arg; /* "DIR" in --help; NULL for flags                         */
+    void *value;     /* holds the default before parsing */
+    const char *arg; /* Placeholder in --help, such as "DIR". NULL for flags. */
     bool required;
-    uint64_t min, max; /* numbers only; max 0: no upper limit                     */
-    const char *help;  /* one paragraph; says the unit and the default            */
+    uint64_t min, max; /* Range of a numeric option. A max of 0 means no limit. */
+    const char *help;  /* One paragraph, including the unit and the default. */
     /* The value of a bare --name. Other values are given as --name=VALUE. May be NULL. */
     const char *implied;
     const char *alias; /* A second name that is accepted. May be NULL. */
 };
 
-/* A word of the command line that belongs to no option, in this order. */
+/* A positional argument. Arguments are assigned in table order. */
 struct dc_word {
     const char *name;   /* "SOURCE"; NULL ends the table */
     const char **value; /* borrowed from argv */
     const char *help;   /* one paragraph */
-    bool optional;      /* and so are those behind it */
+    bool optional;      /* If set, all later arguments are optional too. */
 };
 
-/* What a manual page says behind the options: exit codes, environment, examples. */
+/* An entry in an extra man page section, such as an exit code, a variable or an example. */
 struct dc_manual_row {
-    const char *term, *text; /* term NULL ends the table */
+    const char *term, *text; /* A NULL term ends the table. */
 };
 struct dc_manual_section {
     const char *title; /* "EXIT STATUS"; NULL ends the table */
@@ -59,19 +60,21 @@ struct dc_manual_section {
 };
 
 struct dc_program {
-    const char *name;    /* "decant-node", "decant copy"       */
-    const char *summary; /* one line                           */
+    const char *name;    /* "decant-node", "decant copy" */
+    const char *summary; /* one line */
     const struct dc_opt *opts;
-    const struct dc_word *words; /* NULL: none are taken           */
-    uint64_t *seen;              /* gets bit i when opts[i] was given; NULL: nobody asks */
-    const struct dc_manual_section *sections; /* of a program by itself; NULL: none      */
+    const struct dc_word *words; /* Positional arguments, or NULL. */
+    uint64_t *seen;              /* If not NULL, bit i is set when opts[i] was given. */
+    /* Extra help sections for a stand-alone program, or NULL. */
+    const struct dc_manual_section *sections;
 };
 
-/* A program of several commands: "decant copy ...", "decant inspect ...". */
+/* A program with subcommands, such as "decant copy" and "decant inspect". */
 struct dc_tool {
-    const char *name;                  /* "decant" */
-    const char *summary;               /* one line */
-    const struct dc_program *commands; /* named "decant copy", ...; name NULL ends the table */
+    const char *name;    /* "decant" */
+    const char *summary; /* one line */
+    /* The subcommands, with full names such as "decant copy". A NULL name ends the table. */
+    const struct dc_program *commands;
     const struct dc_manual_section *sections;
     /* The top-level help: tasks, each with a list of commands. NULL: show the full help. */
     const struct dc_manual_section *overview;
@@ -80,20 +83,23 @@ struct dc_tool {
 enum dc_opts_answer { DC_OPTS_RUN, DC_OPTS_EXIT_OK, DC_OPTS_EXIT_USAGE };
 
 /*
- * Parse argv ("--name value", "--name=value", "-n value", words; "--" ends the options). --help and
- * --version are answered here, on stdout: DC_OPTS_EXIT_OK. A mistake is told on stderr, naming
- * the option, what was given and what is expected: DC_OPTS_EXIT_USAGE (exit with 2), as when
- * stdout cannot be written.
+ * Parses argv: "--name value", "--name=value", "-n value" and positional arguments. "--" ends
+ * the options.
+ *
+ * Returns DC_OPTS_EXIT_OK after handling --help or --version on stdout. Returns
+ * DC_OPTS_EXIT_USAGE (exit with 2) after reporting a usage error on stderr, or if stdout cannot
+ * be written.
  */
 enum dc_opts_answer dc_opts_parse(const struct dc_program *program, int argc, char **argv);
 /*
- * The same for a tool. The first one or two arguments that are not options select the command,
- * which is returned in *ret with DC_OPTS_RUN. Handles "help", "version", "completion" and --man.
+ * Like dc_opts_parse(), for a program with subcommands. The first one or two non-option
+ * arguments select the command, which is returned in *ret with DC_OPTS_RUN. Handles "help",
+ * "version", "completion" and --man.
  */
 enum dc_opts_answer dc_tool_parse(const struct dc_tool *tool, int argc, char **argv,
                                   const struct dc_program **ret);
 
-/* Where the command is on a tool's command line. */
+/* The position of the subcommand in argv. */
 struct dc_command_place {
     const struct dc_program *command; /* NULL: unknown or incomplete */
     int first, second; /* indexes of the first two non-option arguments; argc if missing */
@@ -122,10 +128,13 @@ const char *dc_tool_complete(const struct dc_tool *tool, int argc, char **argv,
 
 void dc_program_help(const struct dc_program *p, FILE *out);
 void dc_tool_help(const struct dc_tool *t, FILE *out);
-/* group: "decant backups", with which the names of several commands begin. */
+/* Lists the commands whose names start with `group`, such as "decant backups". */
 void dc_tool_group_help(const struct dc_tool *t, const char *group, FILE *out);
 void dc_tool_manual(const struct dc_tool *t, FILE *out);
 void dc_tool_overview(const struct dc_tool *t, FILE *out);
-/* A script that calls "TOOL __complete". Returns false if the shell is not supported. */
+/*
+ * Prints a completion script that calls "TOOL __complete". Returns false if the shell is not
+ * supported.
+ */
 #define DC_COMPLETION_SHELLS "bash|zsh|kubectl"
 bool dc_tool_completion(const struct dc_tool *t, const char *shell, FILE *out);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/program/startup.c - what a program with threads does before it starts the first one. */
+/* base/program/startup.c - process setup that must happen before the first thread starts. */
 #include "base/program/startup.h"
 
 #include <openssl/crypto.h>

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/program/startup.h - what a program with threads does before it starts the first one. */
+/* base/program/startup.h - process setup that must happen before the first thread starts. */
 #pragma once
 #include <signal.h>
 
 /*
- * Block SIGTERM and SIGINT, and ignore SIGPIPE. Called before the first thread starts, so that all
- * inherit it and only who waits for *ret gets them.
+ * Blocks SIGTERM and SIGINT, and ignores SIGPIPE. Call this before starting threads, so that
+ * they inherit the mask and only the thread waiting on *ret receives the signals.
  */
 void dc_block_stop_signals(sigset_t *ret);
 
 /*
- * Called before anything else uses OpenSSL, which would take itself down when exit() begins, under the threads that still use it:
- * those of gRPC, and of TLS connections that are being closed.
+ * Disables OpenSSL's cleanup at exit, which would race with threads that still use it for gRPC
+ * or for closing TLS connections. Call this before any other use of OpenSSL.
  */
 void dc_keep_openssl(void);

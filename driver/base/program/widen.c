@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/program/widen.c - members that a program does not know are zero, which is every member's
- * default.
+ * base/program/widen.c - extends older API structs with zeros, which is the default of every
+ * member.
  */
 #include "base/program/widen.h"
 

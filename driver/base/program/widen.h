@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/program/widen.h - a struct of the C API, from a program that was compiled when it had
- * fewer members.
+ * base/program/widen.h - accepts public API structs from programs compiled against an older,
+ * smaller definition.
  */
 #pragma once
 #include <stddef.h>
@@ -9,8 +9,9 @@
 #include "decant/err.h"
 
 /*
- * Copy the given_size bytes at `given` to ret, which has `size`; the members that the program does
- * not know become zero. DC_UNSUPPORTED: it knows more than this library. name is for that error.
+ * Copies the caller's struct of given_size bytes into the current struct of `size` bytes, and
+ * zeroes the newer members. Fails with DC_UNSUPPORTED if the caller's struct is larger. `name`
+ * is used in that error.
  */
 int dc_widen_struct(const char *name, const void *given, size_t given_size, size_t size,
                     void *ret, struct dc_err *err);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/system/broker.c - whether this process is confined. */
+/* base/system/broker.c - holds a sandboxed process's interface to its parent. */
 #include "base/system/broker.h"
 
 #include <fcntl.h>
 #include <stddef.h>
 
-/* Global, as the confinement is: it holds for each thread and library of the process. */
+/* This is global because the sandbox applies to every thread and library in the process. */
 static const struct dc_broker *parent;
 
 const struct dc_broker *dc_broker(void)

@@ -16,10 +16,13 @@
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 
-#define ANSWER_MAX (1 * DC_MIB) /* a token has some KiB */
-#define WAIT_MS    60000u       /* a person may have to log in */
+#define ANSWER_MAX (1 * DC_MIB) /* Tokens are only a few KiB. */
+#define WAIT_MS    60000u       /* The user may have to log in interactively. */
 
-/* Our caller may have blocked or ignored signals; the program shall end by Ctrl-C as any other. */
+/*
+ * Spawns the program with an empty signal mask and default SIGPIPE, so that Ctrl-C stops it
+ * even if the caller blocks signals.
+ */
 static int start_program(const struct dc_child *p, int in, int out, pid_t *ret)
 {
     posix_spawn_file_actions_t files;
@@ -43,7 +46,7 @@ static int start_program(const struct dc_child *p, int in, int out, pid_t *ret)
     return rc;
 }
 
-/* All that it prints, until it closes its output. */
+/* Reads the child's output until end of file or the timeout. */
 static int read_output(int fd, struct dc_buf *ret, struct dc_err *err)
 {
     uint64_t until = dc_clock_ns() + WAIT_MS * DC_NS_PER_MS;
@@ -67,7 +70,7 @@ static int read_output(int fd, struct dc_buf *ret, struct dc_err *err)
     }
 }
 
-/* A pipe with the text in it, and no writer. */
+/* Returns the read end of a pipe that yields text and then end of file. */
 static int make_input(const char *text, int *ret, struct dc_err *err)
 {
     const size_t len = strlen(text);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/system/file_system.c - a table of file systems, by the numbers of statfs(2). */
+/* base/system/file_system.c - file system properties, looked up by statfs(2) magic number. */
 #include "base/system/file_system.h"
 
 #include <fnmatch.h>
@@ -7,7 +7,7 @@
 
 #include "base/num.h"
 
-#define ZFS_MAGIC 0x2fc12fc1 /* OpenZFS is not part of Linux */
+#define ZFS_MAGIC 0x2fc12fc1 /* OpenZFS is not in the Linux headers. */
 #define ON_DISK   (DC_FS_LOCAL | DC_FS_SYNCS)
 
 static const struct {
@@ -50,7 +50,7 @@ bool dc_fs_is_quota(const struct statfs *fs, uint64_t volume_bytes)
            fs->f_blocks == volume_bytes / (uint64_t)fs->f_frsize;
 }
 
-/* What file systems and file servers keep in an empty volume, as patterns. */
+/* Glob patterns for entries that file systems and file servers create in an empty volume. */
 static const char *const of_storage[] = {
     "lost+found", "aquota.user", "aquota.group", ".snapshot", ".snapshots", "~snapshot",
     "#snapshot", ".snap", ".zfs", ".ckpt", ".etc", ".trashcan", ".vast_trash", "#recycle",

@@ -1,34 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * base/system/file_system.h - what can be believed of the file system that a descriptor is in.
- */
+/* base/system/file_system.h - describes how different types of file system behave. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/vfs.h>
 
 enum dc_fs_trait {
-    /* This kernel checks permissions and counts space, and no server does. */
+    /* The local kernel, not a server, checks permissions and accounts for space. */
     DC_FS_LOCAL = 1 << 0,
-    /* syncfs(2) makes all durable. SMB and FUSE answer it without asking their server. */
+    /*
+     * syncfs(2) makes all data durable. On SMB and FUSE it returns without contacting the
+     * server.
+     */
     DC_FS_SYNCS = 1 << 1,
-    /* A lock fails the writes of other processes, also of one that shares the descriptor. */
+    /* A file lock makes writes by other processes fail, even if they share the descriptor. */
     DC_FS_MANDATORY_LOCKS = 1 << 2,
-    /* Only the user who has mounted it may use it, also with a descriptor. */
+    /*
+     * Only the user who mounted the file system can access it, even through an open descriptor.
+     */
     DC_FS_ONE_USER = 1 << 3,
-    /* fallocate(2) succeeds, and the server may still keep a hole. */
+    /* fallocate(2) can succeed without allocating space on the server. */
     DC_FS_FEIGNS_SPACE = 1 << 4,
 };
 
-/* A file system that is not known has no trait, and so gets the most careful treatment. */
+/* Returns DC_FS_* flags. An unknown file system has none, and so is treated most cautiously. */
 unsigned dc_fs_traits(const struct statfs *fs);
 bool dc_fs_has(int fd, enum dc_fs_trait trait);
 
 /*
- * Whether the size of this share is the quota of a volume of so many bytes. Its free space may
- * then be seconds old, as CephFS counts with a delay: an empty volume has all of its size.
+ * Returns whether a network file system reports a quota of volume_bytes as its size. Its free
+ * space may then be seconds out of date, because CephFS updates usage lazily. Treat an empty
+ * volume as entirely free.
  */
 bool dc_fs_is_quota(const struct statfs *fs, uint64_t volume_bytes);
 
-/* Whether a volume that has this name in its top directory is empty all the same. */
+/*
+ * Returns whether `name` is created by the storage itself, like lost+found. A volume with only
+ * such entries in its root counts as empty.
+ */
 bool dc_fs_is_own_name(const char *name);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/system/files.c - small files and flat directories that survive a crash. */
+/* base/system/files.c - crash-safe operations on small files and flat directories. */
 #include "base/system/files.h"
 
 #include <errno.h>
@@ -90,7 +90,10 @@ int dc_file_spill(const char *dir, const void *owner)
 
 enum flush { FLUSH_NOTHING, FLUSH_FILE, FLUSH_FILE_SYSTEM };
 
-/* syncfs(2) reports the errors since its descriptor was opened, so it gets dir, not the new file. */
+/*
+ * Writes a temporary file and renames it. syncfs(2) only reports errors that occurred after its
+ * descriptor was opened, so it is called on dir rather than on the new file.
+ */
 static int replace_file(int dir, const char *name, const char *text, enum flush flush,
                         struct dc_err *err)
 {
@@ -106,7 +109,7 @@ static int replace_file(int dir, const char *name, const char *text, enum flush 
         close(dc_steal_fd(&fd)) != 0 || renameat(dir, tmp, dir, name) != 0) {
         int sys = errno;
 
-        (void)unlinkat(dir, tmp, 0); /* on a full disk it would keep what it has taken */
+        (void)unlinkat(dir, tmp, 0); /* Free the space, as the disk may be full. */
         return dc_fail(err, dc_file_kind(sys), sys, "write %s", name);
     }
     return flush == FLUSH_FILE ? dc_dir_sync(dir, err) : 0;
@@ -131,7 +134,7 @@ int dc_file_read(int dir, const char *name, size_t max, char **ret, struct dc_er
 {
     struct stat st;
 
-    /* O_NONBLOCK: a pipe of that name is refused below, not waited for. */
+    /* O_NONBLOCK avoids blocking on a FIFO, which is rejected below. */
     dc_autoclose int fd = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     if (fd < 0 && errno == ENOENT) {
         *ret = NULL;
@@ -202,7 +205,7 @@ int dc_dir_each(int dir, int (*fn)(void *arg, const char *name, struct dc_err *e
     DC_AUTO(dc_dir_close_at) DIR *d = fd >= 0 ? fdopendir(fd) : NULL;
     if (!d)
         return dc_fail(err, DC_DEVICE, errno, "list a directory");
-    (void)dc_steal_fd(&fd); /* closed with d */
+    (void)dc_steal_fd(&fd); /* closedir() closes the descriptor. */
 
     for (;;) {
         errno = 0;

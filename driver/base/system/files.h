@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/system/files.h - small files and flat directories that survive a crash.
+ * base/system/files.h - crash-safe operations on small files and flat directories.
  *
- * ENOSPC and EDQUOT are DC_EXHAUSTED, EFBIG is DC_NO_SPACE, the rest DC_DEVICE.
+ * ENOSPC and EDQUOT are reported as DC_EXHAUSTED, EFBIG as DC_NO_SPACE, and other errors as
+ * DC_DEVICE.
  */
 #pragma once
 #include <dirent.h>
@@ -12,60 +13,72 @@
 
 #include "decant/err.h"
 
-/* The disk in a Filesystem volume. */
+/* Name of the disk image file in a Filesystem volume. */
 #define DC_IMAGE_NAME "disk.img"
 
-/* The kind that an errno of a file operation is told as. */
+/* Maps the errno of a file operation to an error kind. */
 enum dc_err_kind dc_file_kind(int sys);
 
 /*
- * Write, or read, len bytes at off, over short and interrupted calls. Both answer how many were done;
- * with fewer than len errno has the reason: 0 where the file ends.
+ * Write or read len bytes at off, continuing after short or interrupted calls. Both return the
+ * number of bytes transferred. If that is less than len, errno has the reason, or is 0 at end
+ * of file.
  */
 size_t dc_file_write_at(int fd, const void *data, size_t len, uint64_t off);
 size_t dc_file_read_at(int fd, void *ret, size_t len, uint64_t off);
 
 /*
- * Opens a file for reading whose name somebody else controls; -1: see errno. A link is ELOOP,
- * and a device or a pipe EACCES.
+ * Opens an untrusted name for reading, if it is a regular file. Returns the descriptor, or -1
+ * with errno set: ELOOP for a symlink, EACCES for a device or pipe.
  */
 int dc_file_open_regular(int dir, const char *name);
 
-/* Replace dir/name by text: after a crash it is the old or the new, and after 0 the new. */
+/* Atomically replaces dir/name with text. The new contents are durable on success. */
 int dc_file_write(int dir, const char *name, const char *text, struct dc_err *err);
-/* The same for what is of no use after a reboot: then it is the old, the new, or empty. */
+/*
+ * Like dc_file_write(), but without flushing, for data that is useless after a reboot. After a
+ * power failure the file may be old, new or empty.
+ */
 int dc_file_put(int dir, const char *name, const char *text, struct dc_err *err);
 /*
- * The same once all that was written to its file system is durable, with one flush for both. Until the next flush, a reboot may bring
- * the old one back. Without DC_FS_SYNCS, the caller has flushed the other files one by one.
+ * Replaces dir/name after making all earlier writes to its file system durable, with a single
+ * flush. Until the next flush, a reboot may bring back the old contents. On file systems
+ * without DC_FS_SYNCS, the caller must have flushed the other files itself.
  */
 int dc_file_write_after_all(int dir, const char *name, const char *text, struct dc_err *err);
 
 /*
- * All of dir/name, at most max bytes, from malloc; *ret is NULL when it is absent. DC_CORRUPT when
- * it is larger or no regular file.
+ * Reads all of dir/name into a malloc'ed string, or sets *ret to NULL if the file does not
+ * exist. Fails with DC_CORRUPT if it exceeds max bytes or is not a regular file.
  */
 int dc_file_read(int dir, const char *name, size_t max, char **ret, struct dc_err *err);
 
 /*
- * A file in dir that nobody else sees, and that is gone when it is closed; -1: see errno. Where the file
- * system knows none without a name (NFS, overlayfs before Linux 6.1), it has this one for a moment.
+ * Creates an anonymous temporary file in dir. Returns the descriptor, or -1 with errno set.
+ * Without O_TMPFILE support (NFS, overlayfs before Linux 6.1), the file is created as `name`
+ * and unlinked at once.
  */
 int dc_file_unnamed(int dir, const char *name);
-/* The same in the directory at this path. The address of its owner makes the name, where it needs one, no other's. */
+/*
+ * Like dc_file_unnamed(), but takes a directory path. The address `owner` makes the fallback
+ * name unique.
+ */
 int dc_file_spill(const char *dir, const void *owner);
 
 /* For DC_AUTO(): close *d; NULL is allowed. */
 void dc_dir_close_at(DIR **d);
-/* Close *fd where it is open, and make it -1. */
+/* Closes *fd if it is open, and sets it to -1. */
 void dc_fd_close(int *fd);
 
-/* Make what was created, renamed and removed in dir durable. */
+/* Makes changes to the directory's entries durable. */
 int dc_dir_sync(int dir, struct dc_err *err);
 
-/* Remove dir/name with the files in it; a directory in it is an error. Absent is fine. */
+/*
+ * Removes the directory dir/name and its files. Fails if it has a subdirectory, and succeeds if
+ * it does not exist.
+ */
 int dc_dir_erase(int dir, const char *name, struct dc_err *err);
 
-/* Call fn for each name in dir but "." and ".."; its -1 ends the walk. */
+/* Calls fn for each entry except "." and "..". Stops and fails if fn returns -1. */
 int dc_dir_each(int dir, int (*fn)(void *arg, const char *name, struct dc_err *err), void *arg,
                 struct dc_err *err);

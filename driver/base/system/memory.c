@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/system/memory.c - limits of control groups, by cgroups(7); and accounts. */
+/*
+ * base/system/memory.c - reads cgroup memory limits (see cgroups(7)) and accounts for memory
+ * use.
+ */
 #include "base/system/memory.h"
 
 #include <limits.h>
@@ -10,7 +13,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 
-/* Version 1 writes "no limit" as a number just below 2^63. */
+/* cgroup v1 reports "no limit" as a number just below 2^63. */
 #define NO_LIMIT (UINT64_C(1) << 62)
 
 static uint64_t read_limit(const char *path)
@@ -28,8 +31,8 @@ static uint64_t read_limit(const char *path)
 }
 
 /*
- * Up to the mount itself, which in a container may be that group under another name. Cuts
- * group.
+ * Returns the lowest limit from `group` up to and including the mount point, which in a
+ * container may be the group itself. Modifies `group`.
  */
 static uint64_t find_lowest(const char *root, const char *hierarchy, char *group,
                             const char *file)

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * base/system/memory.h - how much memory this process may have, and the part that one fill
- * uses.
- */
+/* base/system/memory.h - the process's memory limit, and memory accounting per fill. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -10,27 +7,35 @@
 #include "decant/err.h"
 
 /*
- * The lowest limit of this process's control group and of those above it, version 1 or 2, in
- * bytes; 0: there is none. root: where /proc and /sys are, "" but for tests.
+ * Returns the lowest memory limit of this process's cgroup (v1 or v2) and its ancestors, in
+ * bytes, or 0 if there is none. `root` is prepended to /proc and /sys, and is "" except in
+ * tests.
  */
 uint64_t dc_memory_find_limit(const char *root);
 
 /*
- * What an image needs shows only as it is read: a decoder's window may be five times all else.
- * So the engine asks its owner before each large allocation.
+ * Tracks the memory used by a fill. An image's needs are only known while reading it: a
+ * decompression window can be five times as large as everything else. The engine therefore asks
+ * for permission before each large allocation.
  */
 struct dc_memory_account {
-    /* Whether the engine may use so many bytes in all. Any thread; it does not wait. */
+    /*
+     * Returns whether the engine may use `bytes` in total. Called from any thread, and must not
+     * block.
+     */
     bool (*covers)(struct dc_memory_account *account, uint64_t bytes);
     _Atomic uint64_t used;
 };
 
-/* One user's part of an account. account NULL: nobody counts. */
+/*
+ * The memory that one component has reserved from an account. A NULL account disables
+ * accounting.
+ */
 struct dc_memory_part {
     struct dc_memory_account *account;
     uint64_t bytes;
 };
 
-/* Let the part have at least so many bytes. DC_NO_MEMORY, and it stays as it was. */
+/* Grows the reservation to at least `bytes`. Fails with DC_NO_MEMORY, leaving it unchanged. */
 int dc_memory_grow(struct dc_memory_part *part, uint64_t bytes, struct dc_err *err);
 void dc_memory_release(struct dc_memory_part *part);

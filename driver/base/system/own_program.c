@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/system/own_program.c - how a program starts itself again. */
+/* base/system/own_program.c - finds the path with which the program can re-execute itself. */
 #include "base/system/own_program.h"
 
 #include <errno.h>
 #include <sys/auxv.h>
 
 /*
- * /proc/self/exe serves also after an upgrade has replaced the file. But it is the dynamic linker
- * where that was run as a command, as in the plugin's archive. The kernel has then loaded no
- * interpreter, and argv[0] is the path of what starts the program.
+ * /proc/self/exe works even after an upgrade has replaced the binary. However, it points to the
+ * dynamic linker if that was run as a command, as in the packaged kubectl plugin. In that case
+ * AT_BASE is 0, and argv[0] is the path of the launcher.
  */
 const char *dc_own_program(void)
 {

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/system/secure_free.c - what a program of ours frees is overwritten.
+ * base/system/secure_free.c - wipes heap memory when it is freed.
  *
- * A password passes through libraries that copy it and free the copies as they are: JSON, HTTP,
- * gRPC, TLS. Their memory would show it in a core file long after the fill that needed it. So the
- * programs replace free() and realloc() of the C library, which the libraries call too, by ones
- * that clear a block first. Nothing else changes: memory still comes from the C library.
+ * The JSON, HTTP, gRPC and TLS libraries copy passwords and free the copies without clearing
+ * them, so a core file could reveal a password long after its use. This file overrides free()
+ * and realloc(), for those libraries too, to clear each block first. Memory still comes from
+ * the C library.
  *
- * Blocks of more than DC_WIPE_MAX are left as they are. What is not freed, and what is on stacks, stays.
+ * Blocks larger than DC_WIPE_MAX, blocks that are never freed, and stacks are not wiped.
  *
- * Linked into programs only, and not into sanitizers' builds, which bring their own.
+ * Only executables link this file. Sanitizer builds omit it because they replace the allocator
+ * themselves.
  */
 #include <malloc.h>
 #include <stddef.h>
@@ -19,18 +20,21 @@
 #include "base/num.h"
 #include "base/text/secret_text.h"
 
-/* GNU C Library manual, "Replacing malloc": the library's own go on working behind ours. */
+/* glibc's own functions remain usable under these names. See its manual, "Replacing malloc". */
 void __libc_free(void *p);
 void *__libc_realloc(void *p, size_t size);
 
-/* Seen by the libraries as well. Parameters are called as in <stdlib.h>. */
+/*
+ * Export the overrides so that shared libraries use them too. Their parameter names match
+ * <stdlib.h>.
+ */
 #define OURS __attribute__((visibility("default")))
 
 OURS void free(void *__ptr)
 {
     void *p = __ptr;
 
-    if (!p) /* OpenSSL does that dozens of times for each record that it reads or writes */
+    if (!p) /* OpenSSL calls free(NULL) dozens of times per TLS record. */
         return;
     size_t size = malloc_usable_size(p);
     if (size <= DC_WIPE_MAX)

@@ -67,7 +67,8 @@ bool dc_channel_put(struct dc_channel *c, struct dc_link *item)
     const bool was_empty = !c->first;
     *(was_empty ? &c->first : &c->last->next) = item;
     c->last = item;
-    dc_monitor_wake_one(&c->monitor); /* under the lock: the taker may free the channel */
+    /* Signal under the lock, because the receiver may free the channel. */
+    dc_monitor_wake_one(&c->monitor);
     dc_monitor_unlock(&c->monitor);
     return was_empty;
 }
@@ -147,8 +148,8 @@ int dc_threads_start(struct dc_threads *t, unsigned n)
 
     assert(t->n == 0 && n > 0 && n <= DC_THREADS_MAX);
     atomic_store(&t->begun, 0);
-    atomic_store(&t->running,
-                 n); /* all count from the start, or the first could end as the last */
+    /* Count all threads up front, or one that exits early could appear to be the last. */
+    atomic_store(&t->running, n);
     while (t->n < n && rc == 0) {
         rc = pthread_create(&t->id[t->n], NULL, run_thread, t);
         t->n += rc == 0;

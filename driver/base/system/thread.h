@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/system/thread.h - how threads hand things to each other.
+ * base/system/thread.h - threading primitives.
  *
- *   dc_channel  items go from some threads to others, in order; nothing is copied or allocated
- *   dc_monitor  a lock to wait under, for shared state that is more than a channel
- *   dc_threads  a few threads that run one function, usually a loop around dc_channel_take()
+ *   dc_channel  a FIFO queue between threads, which neither copies nor allocates
+ *   dc_monitor  a mutex and a condition variable, for other shared state
+ *   dc_threads  a few threads running one function, usually a dc_channel_take() loop
  *
- * All are members of their owner's struct, which stays where it is.
+ * Embed these in their owner's struct, which must not move in memory.
  */
 #pragma once
 #include <pthread.h>
@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* --- A lock, and a condition that is waited for under it --- */
+/* --- A mutex with a condition variable --- */
 
 struct dc_monitor {
     pthread_mutex_t mutex;
@@ -34,48 +34,57 @@ static inline void dc_monitor_unlock(struct dc_monitor *m)
     (void)pthread_mutex_unlock(&m->mutex);
 }
 
-/* With the lock, in a loop around the condition: a wait may end for no reason. */
+/*
+ * Call with the lock held, in a loop that checks the condition, since wakeups can be spurious.
+ */
 void dc_monitor_wait(struct dc_monitor *m);
-/* The same until a time of dc_clock_ns(). False: that time has come. */
+/* Like dc_monitor_wait(), with a deadline in dc_clock_ns() time. Returns false on timeout. */
 bool dc_monitor_wait_until(struct dc_monitor *m, uint64_t until_ns);
-/* With or without the lock. Waking one is enough where all that wait do so for the same thing. */
+/* The lock need not be held. Waking one thread is enough if all wait for the same condition. */
 void dc_monitor_wake_one(struct dc_monitor *m);
 void dc_monitor_wake_all(struct dc_monitor *m);
 
 /* --- A channel: a queue between threads --- */
 
-/* A member of each item; dc_container_of() leads back. An item is in one channel at a time. */
+/*
+ * Embed this in each item, and use dc_container_of() to get the item back. An item can be in
+ * only one channel at a time.
+ */
 struct dc_link {
     struct dc_link *next;
 };
 
 enum dc_channel_state {
     DC_CHANNEL_OPEN,
-    DC_CHANNEL_ENDED,     /* nothing more comes; what is there is still taken */
-    DC_CHANNEL_CANCELLED, /* nothing more is taken, except by dc_channel_poll() */
+    DC_CHANNEL_ENDED,     /* No more items will be added. Queued items can still be taken. */
+    DC_CHANNEL_CANCELLED, /* Only dc_channel_poll() still returns items. */
 };
 
 struct dc_channel {
-    struct dc_monitor monitor; /* of all below; no other lock is taken under it */
+    /* Protects the fields below. No other lock is taken while it is held. */
+    struct dc_monitor monitor;
     struct dc_link *first, *last;
     enum dc_channel_state state;
 };
 
 void dc_channel_init(struct dc_channel *c);
-/* Items that are left stay their owner's. */
+/* Destroys the channel without freeing any queued items. */
 void dc_channel_done(struct dc_channel *c);
 
 /*
- * Give an item away, and wake one thread that waits. True: the channel was empty. An event loop that
- * polls until the channel is empty needs to be woken only then.
+ * Queues an item, passing ownership, and wakes one waiting thread. Returns true if the channel
+ * was empty. An event loop that drains the channel only needs a wakeup in that case.
  */
 bool dc_channel_put(struct dc_channel *c, struct dc_link *item);
-/* Wait for the oldest item. NULL: the channel has ended and is empty, or is cancelled. */
+/*
+ * Waits for and removes the oldest item. Returns NULL if the channel is cancelled, or has ended
+ * and is empty.
+ */
 struct dc_link *dc_channel_take(struct dc_channel *c);
-/* The oldest item, without waiting. NULL: there is none. */
+/* Removes the oldest item without waiting. Returns NULL if the channel is empty. */
 struct dc_link *dc_channel_poll(struct dc_channel *c);
 
-/* Both wake all threads that wait. A cancelled channel stays so. */
+/* Both wake all waiting threads. Cancellation is permanent. */
 void dc_channel_end(struct dc_channel *c);
 void dc_channel_cancel(struct dc_channel *c);
 enum dc_channel_state dc_channel_get_state(struct dc_channel *c);
@@ -84,22 +93,26 @@ enum dc_channel_state dc_channel_get_state(struct dc_channel *c);
 
 #define DC_THREADS_MAX 4
 
-/* The owner sets the first three; the rest begins as zero. */
+/* A group of threads. The caller sets `run`, `ended` and `arg`, and zeroes the rest. */
 struct dc_threads {
-    void (*run)(void *arg, unsigned index); /* index: from 0, another one in each thread */
-    /* NULL, or called once, after the last run(): in that thread, or in dc_threads_start(). */
+    /* Each thread gets its own index, counting from 0. */
+    void (*run)(void *arg, unsigned index);
+    /*
+     * Optional. Called once after the last run() returns, from that thread or from
+     * dc_threads_start().
+     */
     void (*ended)(void *arg);
     void *arg;
 
     pthread_t id[DC_THREADS_MAX];
-    unsigned n; /* to be joined */
+    unsigned n; /* Number of threads to join. */
     atomic_uint begun, running;
 };
 
 /*
- * Start up to n threads, which inherit the signal mask. Fewer will do: slower, not wrong. Returns 0, or
- * the errno for which there is not even one.
+ * Starts up to n threads, which inherit the signal mask. Returns 0 if at least one started,
+ * since fewer threads are merely slower. Otherwise returns an errno value.
  */
 int dc_threads_start(struct dc_threads *t, unsigned n);
-/* Wait until they have ended. Also when none was started, and twice. */
+/* Waits for the threads to exit. Safe to call twice, or if none was started. */
 void dc_threads_join(struct dc_threads *t);

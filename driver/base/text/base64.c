@@ -9,7 +9,7 @@
 
 #include "decant/cleanup.h"
 
-/* 0..63; -1: not of the alphabet */
+/* Returns the value of a base64 digit, or -1 if c is not one. */
 static int digit_of(char c)
 {
     if (c >= 'A' && c <= 'Z')
@@ -26,9 +26,7 @@ static bool is_space(char c)
     return c == ' ' || c == '\t' || c == '\n' || c == '\r';
 }
 
-/*
- * How many '=' and white space, and nothing else, end the text; -1: something else is there.
- */
+/* Counts the '=' characters in s. Returns -1 if s contains anything else but whitespace. */
 static int padding_of(const char *s)
 {
     int pad = 0;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/text/base64.h - binary data as text: in Secrets, kubeconfigs and the logins of container
- * tools.
+ * base/text/base64.h - base64, as used in Secrets, kubeconfigs and registry credential files.
  */
 #pragma once
 #include <stddef.h>
@@ -9,12 +8,11 @@
 #include "decant/err.h"
 
 /*
- * Decode standard base64 (RFC 4648 section 4); white space is skipped. *ret is from malloc
- * and has a NUL behind its *ret_len bytes. DC_BAD_INPUT: not base64; the text itself is not
- * told, since it often is a secret. ret_len may be NULL: then a NUL inside is DC_BAD_INPUT
- * too.
+ * Decodes standard base64 (RFC 4648 section 4), skipping whitespace. *ret is malloc'ed and
+ * NUL-terminated. Fails with DC_BAD_INPUT without quoting the text, which is often secret. If
+ * ret_len is NULL, an embedded NUL is also an error.
  */
 int dc_base64_decode(const char *text, char **ret, size_t *ret_len, struct dc_err *err);
 
-/* The other way, in one line. From malloc; NULL: out of memory. */
+/* Encodes data without line breaks. Returns a malloc'ed string, or NULL if out of memory. */
 char *dc_base64_encode(const void *data, size_t len);

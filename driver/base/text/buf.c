@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/text/buf.c - a growing string that cannot be made without a maximum. */
+/* base/text/buf.c - a growable string buffer with a mandatory size limit. */
 #include "base/text/buf.h"
 
 #include <stdarg.h>
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Room for len more bytes and the NUL. */
+/* Makes room for len more bytes and the NUL. */
 static bool buf_reserve(struct dc_buf *b, size_t len)
 {
     if (b->failed || len > b->max - b->len) {

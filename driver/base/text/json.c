@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/text/json.c - reading JSON that somebody else wrote, over jansson. */
+/* base/text/json.c - jansson helpers for reading untrusted JSON. */
 #include "base/text/json.h"
 
 #include <string.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/text/json.h - reading JSON that somebody else wrote, over jansson.
+ * base/text/json.h - jansson helpers for reading untrusted JSON.
  *
- * Getters take a dotted path ("spec.claimRef.uid") and never fail: what is absent or of another
- * type answers NULL, 0 or false. A path component may not contain a dot: use dc_json_at() with
- * the keys one by one for labels and annotations. Strings with an embedded NUL answer NULL.
+ * Getters take a dotted path ("spec.claimRef.uid") and never fail: a missing or mistyped value
+ * yields NULL, 0 or false. A string with an embedded NUL yields NULL. Path components cannot
+ * contain dots, so use dc_json_label() and dc_json_annotation() for such keys.
  */
 #pragma once
 #include <jansson.h>
@@ -22,41 +22,64 @@ static inline void dc_json_free_at(json_t **j)
 /* A local that drops its reference at scope end (json_decref accepts NULL). */
 #define dc_autojson DC_AUTO(dc_json_free_at)
 
-/* Parse one whole document of at most len bytes. *ret is a new reference. DC_CORRUPT. */
+/* Parses a complete document of len bytes. *ret is a new reference. Fails with DC_CORRUPT. */
 int dc_json_parse(const char *text, size_t len, json_t **ret, struct dc_err *err);
-/* Compact text from malloc, or NULL when out of memory. */
+/* Serialises j as compact JSON. Returns a malloc'ed string, or NULL if out of memory. */
 char *dc_json_text(const json_t *j);
 
-/* Borrowed from j. */
+/* Return the value at path. Pointers are borrowed from j. */
 json_t *dc_json_at(const json_t *j, const char *path);
 const char *dc_json_str(const json_t *j, const char *path);
 int64_t dc_json_int(const json_t *j, const char *path);
 bool dc_json_bool(const json_t *j, const char *path);
-/* dc_json_str() that answers "" instead of NULL. */
+/* Like dc_json_str(), but returns "" instead of NULL. */
 const char *dc_json_text_or_empty(const json_t *j, const char *path);
-/* Whether the text at path is value; what is absent counts as "". */
+/* Returns whether the string at path equals value. A missing string counts as "". */
 bool dc_json_text_is(const json_t *j, const char *path, const char *value);
-/* A Kubernetes quantity ("10Gi") in bytes; 0 where there is none that dc_parse_quantity() takes. */
+/*
+ * Returns the Kubernetes quantity ("10Gi") at path in bytes, or 0 if it is missing or invalid.
+ */
 uint64_t dc_json_quantity(const json_t *j, const char *path);
 
-/* Takes value; NULL, which json_object_set_new() takes for a failure of its own, answers false too. */
+/*
+ * Sets object[key], stealing the reference to value. Returns false on failure or if value is
+ * NULL.
+ */
 bool dc_json_put(json_t *object, const char *key, json_t *value);
-/* The same at the end of object[key], an array that is made where there is none. */
+/*
+ * Appends value to the array object[key], creating it if needed. Steals the reference to value.
+ */
 bool dc_json_append(json_t *object, const char *key, json_t *value);
-/* The member that is an object, which is added if need be. Borrowed; NULL: out of memory. */
+/*
+ * Returns a borrowed reference to the object object[key], creating it if needed, or NULL if out
+ * of memory.
+ */
 json_t *dc_json_object_at(json_t *object, const char *key);
 
-/* In an array of objects the first whose text under key is value: a condition by its type. */
+/*
+ * Returns the first object in array whose `key` equals value, such as a condition by its type,
+ * or NULL.
+ */
 json_t *dc_json_find(const json_t *array, const char *key, const char *value);
 
-/* metadata.annotations[key] and metadata.labels[key] of a Kubernetes object; NULL when absent. */
+/*
+ * metadata.annotations[key] and metadata.labels[key] of a Kubernetes object; NULL when absent.
+ */
 const char *dc_json_annotation(const json_t *object, const char *key);
 const char *dc_json_label(const json_t *object, const char *key);
-/* Whether a Kubernetes object has a deletionTimestamp: it stays until its finalizers are gone. */
+/*
+ * Whether a Kubernetes object has a deletionTimestamp: it stays until its finalizers are gone.
+ */
 bool dc_json_is_deleting(const json_t *object);
-/* Below 0 if Kubernetes created a before b, 0 if in the same second. NULL is the oldest. */
+/*
+ * Compares creation timestamps. Returns a negative value if a is older than b, and 0 for the
+ * same second. NULL sorts first.
+ */
 int dc_json_compare_creation(const json_t *a, const json_t *b);
 /* Whether two Kubernetes objects have the same UID. */
 bool dc_json_is_same_object(const json_t *a, const json_t *b);
-/* Whether a Kubernetes object has the condition of this type in status.conditions, with status True. */
+/*
+ * Whether a Kubernetes object has the condition of this type in status.conditions, with status
+ * True.
+ */
 bool dc_json_has_condition(const json_t *object, const char *type);

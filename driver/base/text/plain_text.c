@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/text/plain_text.c - a text file as any editor may have saved it. UTF-16: RFC 2781;
- * UTF-8: RFC 3629.
+ * base/text/plain_text.c - normalises text files. See RFC 2781 (UTF-16) and RFC 3629 (UTF-8).
  */
 #include "base/text/plain_text.h"
 

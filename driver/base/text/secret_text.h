@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * base/text/secret_text.h - tokens, passwords and keys leave nothing in memory that is freed.
- */
+/* base/text/secret_text.h - wipes tokens, passwords and keys before freeing them. */
 #pragma once
 #include <stdlib.h>
 #include <string.h>
 
-/* Overwrite *text, free it and leave NULL there. *text may be NULL. Also for DC_AUTO(). */
+/* Wipes and frees *text, which may be NULL, and sets it to NULL. Usable with DC_AUTO(). */
 static inline void dc_secret_free(char **text)
 {
     if (*text)
@@ -16,7 +14,7 @@ static inline void dc_secret_free(char **text)
 }
 
 /*
- * Bytes. A Secret is at most 1 MiB, and what we take of one at most 64 KiB; larger pieces of memory hold
- * images, and clearing them would touch pages that nobody has used.
+ * Size in bytes of the largest block that free() wipes. Values read from Secrets are at most 64
+ * KiB. Larger blocks hold image data, and clearing them would touch unused pages.
  */
 #define DC_WIPE_MAX (256u << 10)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/text/text.c - texts that others give: names in paths, pasted values, and what is shown
- * to people.
+ * base/text/text.c - helpers for untrusted strings: path components, pasted values and safe
+ * display.
  */
 #include "base/text/text.h"
 
@@ -23,7 +23,7 @@ bool dc_ends_with(const char *text, const char *end)
     return len >= end_len && strcmp(text + len - end_len, end) == 0;
 }
 
-/* --- Names that others give and that become parts of paths --- */
+/* --- Validating names that become path components --- */
 
 static bool is_alnum(char c)
 {
@@ -50,7 +50,7 @@ bool dc_path_in(const char *path, const char *dir, size_t len)
            (strncmp(path, dir, len) == 0 && (path[len] == '/' || path[len] == '\0'));
 }
 
-/* --- Values as people paste them into Secrets, ConfigMaps, files and variables --- */
+/* --- Values pasted into Secrets, ConfigMaps, files and variables --- */
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define BLANKS          " \t\r"
@@ -81,7 +81,7 @@ int dc_pasted_check(const char *text, struct dc_err *err)
     for (; *text; text++) {
         unsigned char c = (unsigned char)*text;
 
-        at += (c & 0xc0) != 0x80; /* of UTF-8 only the first byte of a character counts */
+        at += (c & 0xc0) != 0x80; /* Count characters, not UTF-8 continuation bytes. */
         if (c == '\n' || c == '\r')
             return dc_fail(err, DC_BAD_INPUT, 0, "character %zu is a line break; take it out",
                            at);
@@ -92,14 +92,17 @@ int dc_pasted_check(const char *text, struct dc_err *err)
     return 0;
 }
 
-/* Where the line ends that begins with p, its end included. */
+/* Returns the start of the next line, or the end of the string. */
 static const char *next_line(const char *p)
 {
     p += strcspn(p, "\n");
     return *p ? p + 1 : p;
 }
 
-/* "-----BEGIN CERTIFICATE-----", also "X509 CERTIFICATE" and "TRUSTED CERTIFICATE". */
+/*
+ * Matches the BEGIN or END line of a "CERTIFICATE", "X509 CERTIFICATE" or "TRUSTED
+ * CERTIFICATE".
+ */
 static bool is_boundary(const char *line, const char *word)
 {
     const char *end = next_line(line);
@@ -114,7 +117,7 @@ static const char *add_line(struct dc_buf *pem, const char *line)
 
     while (len > 0 && strchr(BLANKS, line[len - 1]))
         len--;
-    (void)dc_buf_add(pem, line, len); /* a failure sticks */
+    (void)dc_buf_add(pem, line, len); /* Failures are recorded in pem->failed. */
     (void)dc_buf_adds(pem, "\n");
     return next_line(line);
 }
@@ -144,12 +147,12 @@ int dc_pasted_certificates(const char *text, struct dc_buf *pem, struct dc_err *
     return 0;
 }
 
-/* --- Foreign text, such as names of files and answers of servers, for people --- */
+/* --- Making untrusted text safe to display --- */
 
 /*
- * Unicode 15, DerivedCoreProperties.txt and UnicodeData.txt: controls (Cc), line and paragraph
- * separators, and what is ignored by default when it is displayed, but for variation selectors, which
- * choose between two looks of an emoji.
+ * Code points to escape: controls (Cc), line and paragraph separators, and default-ignorable
+ * characters other than variation selectors, which emoji use. From Unicode 15,
+ * DerivedCoreProperties.txt and UnicodeData.txt.
  */
 static const struct {
     uint32_t first, last;
@@ -161,7 +164,9 @@ static const struct {
     {0x1d173, 0x1d17a}, {0xe0000, 0xe00ff}, {0xe01f0, 0xe0fff},
 };
 
-/* How many bytes, and which character; 0: no UTF-8 (Unicode 15, table 3-7). */
+/*
+ * Decodes one character and returns its length, or 0 for invalid UTF-8 (Unicode 15, table 3-7).
+ */
 static size_t decode_utf8(const char *text, uint32_t *ret)
 {
     static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
@@ -172,7 +177,7 @@ static size_t decode_utf8(const char *text, uint32_t *ret)
         return 0;
     uint32_t c = len == 1 ? s[0] : s[0] & (0x7fu >> len);
     for (size_t i = 1; i < len; i++) {
-        if ((s[i] & 0xc0) != 0x80) /* also the end of the text */
+        if ((s[i] & 0xc0) != 0x80) /* This also catches the terminating NUL. */
             return 0;
         c = c << 6 | (s[i] & 0x3fu);
     }

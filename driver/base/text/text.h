@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/text/text.h - texts that others give: names in paths, pasted values, and what is shown
- * to people.
+ * base/text/text.h - helpers for untrusted strings: path components, pasted values and safe
+ * display.
  */
 #pragma once
 #include <stdbool.h>
@@ -24,52 +24,62 @@ struct dc_kvs {
     unsigned n;
 };
 
-/* --- Names that others give and that become parts of paths. Pure --- */
+/* --- Validating names that become path components --- */
 
-#define DC_CSI_NAME_MAX 63 /* bytes of a CSI plugin's name */
+#define DC_CSI_NAME_MAX 63 /* Maximum length of a CSI plugin name. */
 
 /*
- * A CSI plugin's name: letters, digits, "-" and ".", at most 63 bytes, a letter or digit at both
- * ends. Source: CSI spec v1.12.0, GetPluginInfoResponse.
+ * Returns whether name is a valid CSI plugin name: at most 63 letters, digits, "-" and ".",
+ * starting and ending with a letter or digit. See CSI spec v1.12.0, GetPluginInfoResponse.
  */
 bool dc_csi_name_ok(const char *name);
 
-/* Whether path is dir[0..len) or below it, by their names alone. Slashes at the end of dir do not count. */
+/*
+ * Returns whether path is dir[0..len) or lies below it. The comparison is purely textual, and
+ * ignores trailing slashes in dir.
+ */
 bool dc_path_in(const char *path, const char *dir, size_t len);
 
 /*
- * Values as people paste them into Secrets, ConfigMaps, files and variables. Messages
- * name a character and its place, and never show the value.
+ * The next functions handle values that users paste into Secrets, ConfigMaps, files and
+ * variables. Errors report a bad character and its position, but never the value.
  */
 
-/* In place: a byte-order mark goes off the beginning, line breaks go off the end. Nobody means them. */
+/* Removes an accidental leading byte-order mark and trailing line breaks, in place. */
 void dc_pasted_trim(char *text);
-/* The bytes of a url without blanks and line breaks at its end. */
+/* Returns the length of url without trailing whitespace. */
 size_t dc_pasted_url_len(const char *url);
-/* DC_BAD_INPUT: there is a line break or another control character inside; a tab is none. */
+/* Fails with DC_BAD_INPUT if text contains a line break or any control character except tab. */
 int dc_pasted_check(const char *text, struct dc_err *err);
 /*
- * Append the certificates of a PEM file alone, each line without the blanks and carriage returns around
- * it; what stands between them is left out (RFC 7468, section 2). DC_BAD_INPUT: one has no end; a full pem is
- * pem->failed.
+ * Appends the certificates in a PEM file to pem, trimming each line and dropping any text
+ * between them (RFC 7468, section 2). Fails with DC_BAD_INPUT if an END line is missing. Check
+ * pem->failed for overflow.
  */
 int dc_pasted_certificates(const char *text, struct dc_buf *pem, struct dc_err *err);
 
 /*
- * Foreign text, such as names of files and answers of servers, for people: nothing in it
- * moves a cursor, turns the order of characters around, or is there without being seen.
+ * The next functions make untrusted text, such as file names and server responses, safe to
+ * display. They escape characters that move the cursor, change the text direction or are
+ * invisible.
  */
 
 /*
- * What text begins with: how many bytes the character has, at least 1, and whether it is seen as itself.
- * Not so are control characters, line breaks included, marks of direction, characters without a width, and
- * bytes that are no UTF-8. text is not empty.
+ * Returns the length in bytes (at least 1) of the first character of text, which must not be
+ * empty. *ret_seen is false for control characters, line breaks, direction marks, zero-width
+ * characters and invalid UTF-8.
  */
 size_t dc_visible_char(const char *text, bool *ret_seen);
 
 #define DC_VISIBLE_SIZE 12
-/* That character as "\n", "\x1b" or "\u202e". Answers as dc_visible_char(). */
+/*
+ * Escapes the first character of text, as in "\n", "\x1b" or "\u202e". Returns the number of
+ * bytes consumed.
+ */
 size_t dc_visible_escape(const char *text, char ret[DC_VISIBLE_SIZE]);
 
-/* A copy with all such characters escaped, cut to size between characters. Answers ret. */
+/*
+ * Copies text with unprintable characters escaped, truncating at a character boundary. Returns
+ * ret.
+ */
 char *dc_visible_copy(const char *text, char *ret, size_t size);

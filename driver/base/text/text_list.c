@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/text/text_list.c - whether a list of texts has a certain one. */
+/* base/text/text_list.c - tests whether a list contains a string. */
 #include "base/text/text_list.h"
 
 #include <string.h>

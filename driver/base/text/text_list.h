@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/text/text_list.h - whether a list of texts has a certain one. */
+/* base/text/text_list.h - tests whether a list contains a string. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -8,5 +8,8 @@
 
 /* texts may be NULL when n is 0. */
 bool dc_texts_have(const char *const *texts, size_t n, const char *text);
-/* What is no array has none, and an item that is no string is passed over. */
+/*
+ * Returns whether a JSON array contains the string. Ignores other item types, and returns false
+ * for a non-array.
+ */
 bool dc_json_texts_have(const json_t *array, const char *text);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/time/backoff.c - exponential, capped, jittered. */
+/* base/time/backoff.c - capped exponential backoff with jitter. */
 #include "base/time/backoff.h"
 
 #include <stdlib.h>

@@ -6,16 +6,16 @@
 #include <stdint.h>
 
 struct dc_backoff {
-    uint32_t base_ms; /* before the first retry, > 0 */
-    uint32_t cap_ms;  /* never longer than this      */
+    uint32_t base_ms; /* Delay before the first retry. Must be positive. */
+    uint32_t cap_ms;  /* Maximum delay. */
 };
 
 /*
- * The wait before retry number `attempt` (0: the first), in ms: between a half and the whole of
- * min(cap, base * 2^attempt). Pure: the caller brings the randomness, all 32 bits of it.
+ * Returns the delay before retry number `attempt`, counting from 0: between 50 % and 100 % of
+ * min(cap, base * 2^attempt). The caller supplies 32 random bits.
  */
 uint64_t dc_backoff_ms(const struct dc_backoff *b, unsigned attempt, uint32_t random);
-/* The same with randomness of its own. */
+/* Like dc_backoff_ms(), but generates the random bits itself. */
 uint64_t dc_backoff_random_ms(const struct dc_backoff *b, unsigned attempt);
-/* Pure again: from 25 % less than min(cap, base * 2^attempt) for a jitter of 0 to 25 % more for 255. */
+/* Returns min(cap, base * 2^attempt), adjusted by -25 % (jitter 0) to +25 % (jitter 255). */
 uint64_t dc_backoff_around_ms(const struct dc_backoff *b, unsigned attempt, uint8_t jitter);

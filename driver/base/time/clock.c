@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/time/clock.c - time: monotonic nanoseconds for waiting, wall time for people and the
- * API.
+ * base/time/clock.c - monotonic time for timeouts, and wall-clock time for display and the
+ * Kubernetes API.
  */
 #include "base/time/clock.h"
 
@@ -43,7 +43,7 @@ void dc_clock_rfc3339(int64_t wall_ms, bool micro, char ret[DC_RFC3339_SIZE])
         (void)snprintf(ret + n, DC_RFC3339_SIZE - n, "Z");
 }
 
-/* RFC 3339's time-offset: "Z", or by how much the clock there is ahead of UTC, as "+01:00". */
+/* Parses an RFC 3339 time-offset, such as "Z" or "+01:00", into milliseconds ahead of UTC. */
 static bool parse_offset(const char *text, int64_t *ret_ms)
 {
     unsigned hours, minutes;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/time/retention.c - the latest, one of each period, what is held, and what these need. */
+/*
+ * base/time/retention.c - keeps the latest backups, one per period, those on hold, and the
+ * bases of all these.
+ */
 #include "base/time/retention.h"
 
 #include <assert.h>
@@ -9,10 +12,13 @@
 #include "base/num.h"
 
 #define DAY_S 86400
-/* With so many in one chain on one day, the next day begins its own: a daily backup would keep them all. */
+/*
+ * After this many chained backups in one day, the next day starts with a full backup. An
+ * incremental daily backup would keep the whole chain from expiring.
+ */
 #define BUSY_DAY 8
 
-/* A number that times of the same period share. */
+/* Returns a number that identifies the day, week, month or year containing time_s. */
 static int64_t find_period(const struct dc_retention *r, enum dc_period period, int64_t time_s)
 {
     const time_t local = (time_t)(time_s + dc_zone_span_at(r->zone, time_s).offset_s);
@@ -37,7 +43,7 @@ bool dc_retention_has_rule(const struct dc_retention *r)
 static void keep_latest(const struct dc_retention *r, struct dc_retained *series, size_t n)
 {
     const size_t last = dc_retention_has_rule(r) ? DC_MAX(r->last, (size_t)1) : n;
-    size_t good = 0, complete = 0; /* of the later ones */
+    size_t good = 0, complete = 0; /* Counts of the backups newer than series[i]. */
 
     for (size_t i = n; i-- > 0;) {
         if ((series[i].partial ? good : complete) < last)
@@ -47,12 +53,17 @@ static void keep_latest(const struct dc_retention *r, struct dc_retained *series
     }
 }
 
-/* Of one period so far; NULL: none. */
+/*
+ * The earliest backup and the earliest undamaged backup found in a period. Either may be NULL.
+ */
 struct firsts {
     struct dc_retained *any, *good;
 };
 
-/* Whether the period counts. */
+/*
+ * Keeps a period's earliest backups. Returns whether the period has an undamaged backup, and so
+ * counts towards the limit.
+ */
 static bool keep_firsts(struct firsts *f, enum dc_period period)
 {
     const bool counts = f->good != NULL;
@@ -65,7 +76,10 @@ static bool keep_firsts(struct firsts *f, enum dc_period period)
     return counts;
 }
 
-/* The order of the series counts, as a clock may have been wrong. */
+/*
+ * Keeps the first backup of each recent period. Goes by position in the series rather than
+ * sorting by time, because the clock may have been wrong.
+ */
 static void keep_periods(const struct dc_retention *r, enum dc_period period,
                          struct dc_retained *series, size_t n)
 {

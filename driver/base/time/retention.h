@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/time/retention.h - which snapshots or backups of a series stay. Pure.
+ * base/time/retention.h - decides which snapshots or backups of a series to keep. Does no I/O.
  *
- * Of a day, week, month or year the first complete one stays. That is known when it is taken, so it can be stored as a whole,
- * and no later one takes its place. Only periods that have one count: nothing expires while no new ones come.
+ * The first complete backup of a day, week, month or year represents that period. This is known
+ * when the backup is taken, so it can be a full backup, and no later one replaces it. Only
+ * periods that have a backup count, so nothing expires while no new backups are made.
  */
 #pragma once
 #include <stdbool.h>
@@ -15,14 +16,16 @@
 /* A week begins on Monday. */
 enum dc_period { DC_DAILY, DC_WEEKLY, DC_MONTHLY, DC_YEARLY, DC_PERIODS };
 
-/* All zeros: all stay. */
+/* A retention policy. A zeroed policy keeps everything. */
 struct dc_retention {
-    size_t last;                /* so many of the latest; at least 1 if there is another rule */
-    size_t periods[DC_PERIODS]; /* one of each of so many of the latest periods               */
-    const struct dc_zone *zone; /* in which they begin; NULL: UTC                             */
+    /* Number of most recent backups to keep. Treated as at least 1 if any period is set. */
+    size_t last;
+    /* Number of daily, weekly, monthly and yearly backups to keep. */
+    size_t periods[DC_PERIODS];
+    const struct dc_zone *zone; /* Time zone for period boundaries, or NULL for UTC. */
 };
 
-/* Why one stays. */
+/* Reasons for keeping a backup. */
 enum {
     DC_KEPT_DAILY = 1 << DC_DAILY,
     DC_KEPT_WEEKLY = 1 << DC_WEEKLY,
@@ -31,34 +34,49 @@ enum {
     DC_KEPT_LAST = 1 << 4,
     DC_KEPT_HELD = 1 << 5,
     DC_KEPT_PINNED = 1 << 6,
-    DC_KEPT_NEEDED = 1 << 7, /* one that stays uses its blocks */
+    DC_KEPT_NEEDED = 1 << 7, /* A kept incremental backup depends on this one. */
 };
 #define DC_KEPT_REASONS 8
 
 struct dc_retained {
-    int64_t time_s; /* since 1970; 0: unknown, and it stands for no period */
-    /* It lacks something. It stays while it is among the `last` latest of all, and never pushes out a complete one. */
+    /* Unix time, or 0 if unknown, in which case the backup represents no period. */
+    int64_t time_s;
+    /*
+     * The backup is incomplete. It is kept while it is among the `last` most recent, and never
+     * displaces a complete backup.
+     */
     bool partial;
-    bool
-        doubtful; /* it may be damaged: it stays as long as a good one would, and pushes out none */
-    bool held;     /* by a person */
-    bool pinned;   /* for a reason of the caller's, such as the last copy of a claim */
-    size_t base;   /* it uses the blocks of the one so many places before it; 0: of none */
-    unsigned kept; /* the result: DC_KEPT_*; 0: it may go */
+    /*
+     * The backup may be damaged. It is kept as long as a good one would be, but displaces no
+     * other.
+     */
+    bool doubtful;
+    bool held;   /* A user has put the backup on hold. */
+    bool pinned; /* The caller needs the backup, for example as the last copy of a PVC. */
+    /* Distance back in the series to this backup's base, or 0 for a full backup. */
+    size_t base;
+    unsigned kept; /* Output: DC_KEPT_* flags, or 0 if the backup may be deleted. */
 };
 
-/* False: all stay. */
+/* Returns false if the policy is empty and so keeps everything. */
 bool dc_retention_has_rule(const struct dc_retention *r);
 /*
- * Sets kept of each. series has the oldest first. Delete the latest first: what is left can always be restored then, and
- * gives the same result.
+ * Sets `kept` for each entry of series, which is sorted oldest first. Delete expired backups
+ * newest first: after an interruption, the rest can then still be restored and lead to the same
+ * decisions.
  */
 void dc_retention_apply(const struct dc_retention *r, struct dc_retained *series, size_t n);
-/* Whether the next one, of time_s, will outlive so many of those before it that it should not use their blocks. */
+/*
+ * Returns whether the next backup, taken at time_s, should be a full one because it will
+ * outlive many of its predecessors.
+ */
 bool dc_retention_wants_whole(const struct dc_retention *r, const struct dc_retained *series,
                               size_t n, int64_t time_s);
 
-/* "daily", "weekly", "monthly", "yearly", "last", "held", "pinned", "needed": of the bit 1 << reason. */
+/* Returns the name of the DC_KEPT_* flag 1 << reason, such as "daily" or "held". */
 const char *dc_retention_reason(unsigned reason);
-/* The time that ends a name such as "db-20260131-020000", which is UTC; 0: it has none. */
+/*
+ * Parses the UTC timestamp at the end of a name such as "db-20260131-020000". Returns 0 if
+ * there is none.
+ */
 int64_t dc_retention_time_of(const char *name);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/time/time_zone.c - read the file of a time zone: its list of changes, and the rule for
- * the years after them.
+ * base/time/time_zone.c - parses TZif files: the list of transitions, and the rule for later
+ * years.
  */
 #include "base/time/time_zone.h"
 
@@ -21,10 +21,10 @@
 
 #define LETTERS     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 #define ZONE_FOLDER "/usr/share/zoneinfo"
-#define FILE_MAX    16384 /* the largest has 4 KiB */
+#define FILE_MAX    16384 /* The largest zone file is about 4 KiB. */
 #define RULE_SIZE   128
 
-/* --- The rule: "CET-1CEST,M3.5.0,M10.5.0/3", as POSIX has it for TZ --- */
+/* --- POSIX TZ rules, such as "CET-1CEST,M3.5.0,M10.5.0/3" --- */
 
 static bool take_char(const char **at, char c)
 {
@@ -54,7 +54,7 @@ static bool take_abbreviation(const char **at)
     return len > 0 && (!is_quoted || take_char(at, '>'));
 }
 
-/* "-3:30" */
+/* Parses a time such as "-3:30" into seconds. */
 static bool take_time(const char **at, int max_hours, int32_t *ret)
 {
     const bool is_negative = !take_char(at, '+') && take_char(at, '-');
@@ -86,7 +86,10 @@ static bool take_date(const char **at, struct dc_zone_date *ret)
     return is_valid && (!take_char(at, '/') || take_time(at, 167, &ret->time_s));
 }
 
-/* Without daylight saving, the last change says all. The text has offsets west of UTC. */
+/*
+ * Parses a POSIX TZ rule, whose offsets are west of UTC. A rule without daylight saving is
+ * ignored, because the last transition already gives the offset.
+ */
 static bool parse_rule(const char *at, struct dc_zone *z)
 {
     int32_t west_s;
@@ -106,7 +109,7 @@ static bool parse_rule(const char *at, struct dc_zone *z)
     return take_date(&at, &z->daylight_begins) && take_date(&at, &z->daylight_ends) && !*at;
 }
 
-/* --- The file: a header and data with times of 32 bits, the same with 64 bits, the rule --- */
+/* --- TZif files: a block with 32-bit times, a block with 64-bit times, and a rule --- */
 
 #define HEADER_SIZE 44
 #define TYPE_SIZE   6
@@ -182,7 +185,10 @@ static bool read_changes(const struct block *b, struct dc_zone *z)
     return true;
 }
 
-/* Files with leap seconds count time in another way than the system's clock. */
+/*
+ * Files with leap seconds are rejected, because they count time differently from the system
+ * clock.
+ */
 bool dc_zone_parse(const uint8_t *data, size_t len, struct dc_zone *ret)
 {
     struct block old, b;
@@ -204,7 +210,10 @@ bool dc_zone_parse(const uint8_t *data, size_t len, struct dc_zone *ret)
     return true;
 }
 
-/* It stays in the folder. What begins with a small letter there, such as localtime, is no zone. */
+/*
+ * Rejects names that could escape the zoneinfo directory, and lower-case entries such as
+ * localtime, which are not zones.
+ */
 static bool is_zone_name(const char *name)
 {
     return isupper((unsigned char)name[0]) && !name[strspn(name, LETTERS "0123456789/_+-")];
@@ -238,7 +247,7 @@ int dc_zone_load(const char *name, struct dc_zone *ret, struct dc_err *err)
 
 /* --- Offsets --- */
 
-/* The time on the clock, as seconds since 1970. year: since 1900. */
+/* Returns the local time of a transition as seconds since 1970. `year` counts from 1900. */
 static int64_t find_date(const struct dc_zone_date *d, int year)
 {
     struct tm tm = {.tm_year = year, .tm_mday = 1};
@@ -249,7 +258,7 @@ static int64_t find_date(const struct dc_zone_date *d, int year)
         tm.tm_mon = d->day < 60 ? 0 : 2; /* day 60 is 1 March */
         tm.tm_mday = d->day < 60 ? d->day : d->day - 59;
     } else {
-        /* Week 5 is the last: the one before the first of the next month. */
+        /* Week 5 means the last week, so step back from the next month's first week. */
         tm.tm_mon = d->week == 5 ? d->month : d->month - 1;
         (void)timegm(&tm);
         tm.tm_mday += (d->day - tm.tm_wday + 7) % 7 + (d->week == 5 ? -7 : 7 * (d->week - 1));

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/volume/claim_size.c - A file system takes 6 % of a volume at most, but more of a small
- * one: mkfs.ext4 gives it a journal that is large for it, and below 512 MiB four times as many
- * inodes (mke2fs.conf(5), "small"; ext2fs_default_journal_size()).
+ * base/volume/claim_size.c - estimates file system overhead. It is at most 6 % except on small
+ * volumes, where mkfs.ext4 creates a relatively large journal and, below 512 MiB, four times as
+ * many inodes (mke2fs.conf(5), "small"; ext2fs_default_journal_size()).
  */
 #include "base/volume/claim_size.h"
 
@@ -11,23 +11,24 @@
 #define OVERHEAD_PERCENT 6u
 
 /*
- * What ext4 takes of a volume from that size on, in MiB: its journal with 1 MiB for the map of disk.img, and a share.
- * With blocks of 1 KiB or, on disks with sectors of 4 KiB, of 4 KiB: whichever takes more.
+ * ext4 overhead on volumes of at least `from` MiB: `fixed` MiB (the journal, plus 1 MiB for
+ * disk.img's extent tree) and a percentage. Each row is the worse case of 1 KiB blocks and the
+ * 4 KiB blocks used on disks with 4 KiB sectors.
  */
 static const struct ext4_size {
     unsigned from, fixed, percent;
 } small_sizes[] = {{0, 2, 11}, {8, 5, 11}, {128, 17, 9}, {512, 17, 4}, {1024, 33, 4}};
 
-#define LARGE_MIB 2048u /* 6 % are enough from here on */
+#define LARGE_MIB 2048u /* From this size up, the overhead is at most 6 %. */
 
 /*
- * mkfs.xfs makes nothing smaller than 300 MiB. Below LARGE_MIB it takes 80 to 110 MiB, most of them for its log: measured
- * with xfsprogs 6.1, by the size that df shows as available.
+ * mkfs.xfs requires at least 300 MiB. Below LARGE_MIB its overhead is 80 to 110 MiB, mostly for
+ * the log (measured with xfsprogs 6.1, from the available space in df).
  */
 #define XFS_LEAST_MIB 300u
 #define XFS_TAKES_MIB 112u
 
-/* n * part / whole, rounded up; UINT64_MAX when it does not fit. */
+/* Returns n * part / whole, rounded up, or UINT64_MAX on overflow. */
 static uint64_t scale_up(uint64_t n, uint64_t part, uint64_t whole)
 {
     unsigned __int128 r = ((unsigned __int128)n * part + whole - 1) / whole;
@@ -54,7 +55,10 @@ static uint64_t disk_in_ext4(const struct ext4_size *s, uint64_t mib)
     return left > s->fixed ? left - s->fixed : 0;
 }
 
-/* From the largest size down: a claim that is enough must not be too small again for the driver's rounding. */
+/*
+ * Returns the ext4 size needed for a disk. Searches from large to small, so that the disk still
+ * fits if the CSI driver rounds the volume up to a size with more overhead.
+ */
 static uint64_t find_ext4_mib(uint64_t disk_mib)
 {
     uint64_t enough = LARGE_MIB;
@@ -108,8 +112,8 @@ bool dc_claim_fit_disk(json_t *claim, int64_t disk)
 }
 
 /*
- * mke2fs makes an inode for each 16 KiB. That also covers the last block of each file, and the
- * block of a folder.
+ * Allow 16 KiB per file, because mke2fs creates one inode per 16 KiB. This also covers each
+ * file's partial last block and each directory's block.
  */
 uint64_t dc_claim_room_for_files(uint64_t bytes, uint64_t files)
 {

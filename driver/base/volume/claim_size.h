@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/volume/claim_size.h - how large a claim must be for a disk, and how large a disk may be
- * in a claim.
+ * base/volume/claim_size.h - converts between disk image sizes and PVC sizes, allowing for file
+ * system overhead.
  */
 #pragma once
 #include <stdbool.h>
@@ -10,28 +10,41 @@
 #include "base/text/json.h"
 
 /*
- * The claim to ask for: whole MiB, and for a file system with what its own structures take, so that the disk fits into
- * a new ext4 of that size and of each larger one. UINT64_MAX when it cannot be told.
+ * Returns the PVC size to request for a disk, rounded up to a MiB, or UINT64_MAX on overflow.
+ * Unless `block` is set, the disk fits into a new ext4 of that size or any larger size.
  */
 uint64_t dc_claim_needed_bytes(uint64_t disk, bool block);
 
-/* The same for so many files and folders with so many bytes; 0 of them: for a disk.img. */
+/*
+ * Returns the PVC size to request for `files` files and directories totalling `bytes`. Pass 0
+ * files for a disk.img.
+ */
 uint64_t dc_claim_needed_for_files(uint64_t bytes, uint64_t files);
 
-/* What those files take of a file system: the disk that needs the same claim. */
+/* Estimates the file system space that the files need, expressed as an equivalent disk size. */
 uint64_t dc_claim_room_for_files(uint64_t bytes, uint64_t files);
 
-/* As dc_claim_needed_bytes() for XFS, which takes more of a small volume than ext4. */
+/*
+ * Like dc_claim_needed_bytes(), but for XFS, which has more overhead than ext4 on small
+ * volumes.
+ */
 uint64_t dc_claim_needed_in_xfs(uint64_t disk);
 
-/* The claim below which no file system holds the disk: with 6 % on top, as CDI's default overhead. Else the same. */
+/*
+ * Returns the minimum PVC size for a disk, rounded up to a MiB. Unless `block` is set, this
+ * allows for CDI's default file system overhead of 6 %.
+ */
 uint64_t dc_claim_least_bytes(uint64_t disk, bool block);
 
-/* The disk that a claim of that size gets, in whole MiB, if its file system has room for it: all but 6 %. */
+/*
+ * Returns the disk size for a Filesystem PVC: its capacity minus 6 %, rounded down to a MiB.
+ * The actual file system may have less room.
+ */
 uint64_t dc_claim_disk_bytes(uint64_t capacity);
 
 /*
- * Let a claim ask for at least its disk, or the tar of its files: a driver may have made the volume that was exported
- * larger than its claim had asked for. Other objects stay as they are. False: out of memory.
+ * Raises a PVC's storage request to fit an exported disk or tar archive of `disk` bytes. The
+ * exported volume may have been larger than its PVC requested. Other kinds of object are
+ * unchanged. Returns false if out of memory.
  */
 bool dc_claim_fit_disk(json_t *claim, int64_t disk);

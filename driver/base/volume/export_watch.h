@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/volume/export_watch.h - how the owner of an export stops what takes long. */
+/* base/volume/export_watch.h - a callback for cancelling long-running export operations. */
 #pragma once
 #include <stdbool.h>
 
 #include "decant/err.h"
 
 struct dc_export_watch {
-    /* Called for each MiB, or file; true: stop, with *err if it is more than DC_CANCELLED. */
+    /*
+     * Called once per MiB or per file. Returns true to stop, and may set *err to report an
+     * error other than DC_CANCELLED.
+     */
     bool (*stopped)(void *arg, struct dc_err *err);
     void *arg;
 };
 
-/* -1: it is to stop, and *err says why. */
+/* Returns -1 and sets *err if the export must stop, otherwise 0. */
 static inline int dc_export_watch_check(const struct dc_export_watch *watch, struct dc_err *err)
 {
     if (!watch->stopped(watch->arg, err))

@@ -1,14 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/volume/folder_name.h - the folders of a volume that has several sources. */
+/*
+ * base/volume/folder_name.h - subdirectories of a volume that is populated from several
+ * sources.
+ */
 #pragma once
 #include <stdbool.h>
 #include <string.h>
 
 #define DC_FOLDERS_MAX 8
-/* Logins of one transfer have a number. 0: of its source or destination itself; from 1: of its folders. */
+/*
+ * Maximum sets of credentials per transfer. Index 0 is for the main source or destination, and
+ * the rest for the sources of subdirectories.
+ */
 #define DC_LOGINS_MAX (1 + DC_FOLDERS_MAX)
 
-/* Neither a path, nor lost+found, nor one of the hidden names that a fill uses. */
+/*
+ * Validates a subdirectory name. Rejects paths, lost+found, and names starting with a dot,
+ * which Decant uses for its own files.
+ */
 static inline bool dc_is_folder_name(const char *name)
 {
     const size_t len =

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/volume/pattern.c - makes and compares the pattern with plain calls, and none of the
- * engine's.
+ * base/volume/pattern.c - writes and verifies the test pattern with plain system calls,
+ * independently of the engine.
  */
 #include "base/volume/pattern.h"
 
@@ -14,7 +14,10 @@
 
 #define PIECE 16384u
 
-/* The first piece and every second MiB are zeros, so no seed makes the magic of a format. */
+/*
+ * The first piece and every second MiB are zeros, so no seed can produce an image format's
+ * magic number.
+ */
 static void make_piece(uint64_t seed, uint64_t off, uint64_t bytes, uint8_t ret[PIECE])
 {
     uint64_t state = seed + off;

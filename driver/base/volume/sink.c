@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/volume/sink.c - the one place that calls into a sink. */
+/* base/volume/sink.c - wrappers that call a sink's operations and check their contracts. */
 #include "decant/sink.h"
 
 #include <assert.h>

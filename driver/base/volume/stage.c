@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/volume/stage.c - the one place that calls into a stage. */
+/*
+ * base/volume/stage.c - wrappers that call a pipeline stage's operations and check their
+ * contracts.
+ */
 #include "decant/stage.h"
 
 #include <assert.h>
 
-/* What a stage may answer, and what its answer must look like. */
+/* Asserts that the result of a stage's pull() obeys the interface contract. */
 static void answer_check(const struct dc_stage *st, const struct dc_span *span, const void *buf,
                          size_t cap, const struct dc_err *err)
 {
@@ -33,7 +36,8 @@ enum dc_pull dc_stage_pull(struct dc_stage *st, struct dc_span *span, struct dc_
     answer_check(st, span, buf, cap, err);
 
     if (st->last == DC_PULL_END || st->last == DC_PULL_FAIL) {
-        span->buf = buf; /* the stage may have kept it before it knew */
+        /* Restore the buffer, which the stage may have taken before it ended or failed. */
+        span->buf = buf;
         span->cap = cap;
     }
     if (st->last == DC_PULL_SPAN)
@@ -61,7 +65,10 @@ int dc_stage_seek(struct dc_stage *st, uint64_t off, uint64_t len, struct dc_err
     return 0;
 }
 
-/* From the source down: a stage may own the buffers that one above it still writes into. */
+/*
+ * Close the source first, because a downstream stage may own buffers that an upstream stage
+ * still writes to.
+ */
 void dc_stage_close(struct dc_stage *st)
 {
     while (st) {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * base/volume/volume_content.h - what an export records of a volume beside its bytes, as agent
- * and controller keep it.
+ * base/volume/volume_content.h - metadata that an export records about a volume. Used by both
+ * the agent and the controller.
  */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Room for some dozen names; the rest is counted. */
+/* Room to list a few dozen omitted files. Any others are only counted. */
 #define DC_LEFT_OUT_SIZE 1024
 
 struct dc_file_stat {
@@ -17,8 +17,9 @@ struct dc_file_stat {
 };
 
 struct dc_volume_content {
-    bool known;         /* false: nobody has looked, or an agent that does not tell */
-    bool has_disk_file; /* the disk is the file disk.img of a file system */
-    struct dc_file_stat file, directory; /* of that, and of the directory that holds it */
-    char left_out[DC_LEFT_OUT_SIZE];     /* what the export lacks, in ASCII; "": nothing */
+    /* False if the volume was not inspected, or the agent does not report these fields. */
+    bool known;
+    bool has_disk_file; /* The exported disk is the disk.img file of a Filesystem volume. */
+    struct dc_file_stat file, directory; /* Metadata of disk.img and of its directory. */
+    char left_out[DC_LEFT_OUT_SIZE]; /* ASCII description of what the export omits, or "". */
 };
