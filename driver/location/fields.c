@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * location/fields.c - the members of a struct, one after the other.
+ * location/fields.c - serialises the members of a struct in table order.
  *
- * A value is its bytes. A text is "+TEXT\0", or "-" for NULL. A list is "-", or "+", its texts
- * and "-".
+ * A scalar is stored as raw bytes. A string is "+TEXT\0". A list is "+", its strings and "-". A
+ * NULL string or list is "-".
  */
 #include "location/fields.h"
 
@@ -60,7 +60,7 @@ void dc_fields_pack(const struct dc_spec_field *table, unsigned roles, const voi
 
 struct reading {
     const char *at;
-    const char **items; /* of all lists; NULL: they are only counted */
+    const char **items; /* Storage for the items of all lists. NULL during the counting pass. */
     size_t n_items;
 };
 

@@ -20,7 +20,7 @@ static int parse_web(const char *text, struct dc_location *ret, struct dc_err *e
     if (dc_url_parse(text, &url, err) != 0)
         return -1;
     memcpy(ret->name, url.name, sizeof ret->name);
-    /* Scripts read this name from JSON output, where it has no port. */
+    /* Strip the port. Scripts read this name from the JSON output and expect none. */
     char *path = strchrnul(ret->name, '/');
     char *port = memrchr(ret->name, ':', (size_t)(path - ret->name));
     if (port && path[-1] != ']')
@@ -68,7 +68,7 @@ static int parse_nbd(const char *text, struct dc_location *ret, struct dc_err *e
 static const struct kind {
     unsigned traits;
     const char *schemes[3];
-    /* NULL: the url is only a name for messages. */
+    /* NULL if the URL is only used in messages. */
     int (*parse)(const char *url, struct dc_location *ret, struct dc_err *err);
 } kinds[] = {
     [DC_SOURCE_HTTP] = {.traits = ON_SERVER | DC_TRAIT_WEB | DC_TRAIT_PARALLEL |

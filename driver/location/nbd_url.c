@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * location/nbd_url.c - nbd://HOST[:PORT]/EXPORT, nbds:// with TLS,
- * nbd+unix:///EXPORT?socket=PATH. Pure.
- */
+/* location/nbd_url.c - parses nbd://, nbds:// and nbd+unix:// URLs. */
 #include "location/nbd_url.h"
 
 #include <stdio.h>
@@ -15,7 +12,7 @@
 #include "decant/cleanup.h"
 #include "net/url.h"
 
-#define PORT "10809" /* IANA's, of nbd and nbds */
+#define PORT "10809" /* The IANA port for NBD, with or without TLS. */
 #define EXPECTED \
     "expected nbd://HOST/EXPORT, nbds://HOST/EXPORT or nbd+unix:///EXPORT?socket=PATH"
 
@@ -43,7 +40,7 @@ static bool take_scheme(const char **at, bool *ret_tls, bool *ret_unix)
     return false;
 }
 
-/* "HOST", "HOST:PORT", "[ADDRESS]:PORT". */
+/* Parses "HOST", "HOST:PORT" or "[ADDRESS]:PORT". */
 static bool take_host(const char *at, size_t len, struct dc_nbd_url *u)
 {
     const char *end = at + len, *host = at, *port = NULL;

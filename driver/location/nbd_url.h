@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * location/nbd_url.h - nbd://HOST[:PORT]/EXPORT, nbds:// with TLS,
- * nbd+unix:///EXPORT?socket=PATH. Pure. The NBD project's doc/uri.md.
+ * location/nbd_url.h - parses nbd://HOST[:PORT]/EXPORT, nbds:// (TLS) and
+ * nbd+unix:///EXPORT?socket=PATH. See doc/uri.md in the NBD project.
  */
 #pragma once
 #include <stdbool.h>
@@ -9,13 +9,13 @@
 #include "decant/err.h"
 
 struct dc_nbd_url {
-    char *host, *port; /* malloc'ed; NULL: a socket */
-    char *socket;      /* malloc'ed; NULL: a host   */
-    char *export;      /* malloc'ed; "": the default one */
+    char *host, *port; /* Owned. NULL for a Unix socket. */
+    char *socket;      /* Owned. NULL for TCP. */
+    char *export;      /* Owned. "" selects the default export. */
     bool tls;
-    char name[128]; /* for people, cut when longer */
+    char name[128]; /* Display name, possibly truncated. */
 };
 
-/* DC_BAD_INPUT says what is wrong. *ret ends in dc_nbd_url_done(). */
+/* Parses an NBD URL, or fails with DC_BAD_INPUT. Free *ret with dc_nbd_url_done(). */
 int dc_nbd_url_parse(const char *pasted, struct dc_nbd_url *ret, struct dc_err *err);
-void dc_nbd_url_done(struct dc_nbd_url *url); /* a zeroed one is allowed */
+void dc_nbd_url_done(struct dc_nbd_url *url); /* Accepts a zeroed struct. */

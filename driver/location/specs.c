@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* location/specs.c - one row for each member of the two specs; a missing row is an error. */
+/*
+ * location/specs.c - lists every member of the source and fill specs. A missing row is a
+ * compile error.
+ */
 #include "location/specs.h"
 
 #include <stddef.h>
@@ -40,7 +43,7 @@
     X(single_request, ACCESS)     \
     X(stall_timeout_s, ACCESS)
 
-/* Those after id and source. */
+/* The members of struct dc_fill_spec that follow `id` and `source`. */
 #define FILL_FIELDS(X)       \
     X(target, OWN)           \
     X(target_path, OWN)      \
@@ -73,15 +76,15 @@
     X(zero_limit, OWN)
 
 /*
- * The compiler counts the members against one zero for each row. A check of the size would
- * miss a member that fits into padding.
+ * Initialise the struct with one zero per row, so that a missing row fails to compile. A sizeof
+ * check would miss a member that fits into padding.
  */
 #pragma GCC diagnostic error "-Wmissing-field-initializers"
 #define ZERO(member, role) 0,
 __attribute__((unused)) static const struct dc_fill_spec has_all_rows = {
     NULL, {SOURCE_FIELDS(ZERO)}, FILL_FIELDS(ZERO)};
 
-/* A member of a type that is not listed here does not compile either. */
+/* Maps a member's C type to enum dc_field_type. An unlisted type fails to compile. */
 /* clang-format off */
 #define TYPE_OF(member) _Generic((member),         \
     const char *: DC_FIELD_TEXT,                   \

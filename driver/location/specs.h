@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* location/specs.h - the members of struct dc_source_spec and struct dc_fill_spec. Pure. */
+/* location/specs.h - field tables for struct dc_source_spec and struct dc_fill_spec. */
 #pragma once
 #include <stdbool.h>
 
@@ -8,9 +8,9 @@
 #include "location/fields.h"
 
 extern const struct dc_spec_field dc_source_fields[];
-extern const struct dc_spec_field dc_fill_fields[]; /* with those of its source */
+extern const struct dc_spec_field dc_fill_fields[]; /* Includes the fields of `source`. */
 
-/* A spec that owns its texts. */
+/* A source spec that owns its strings. */
 struct dc_source_copy {
     struct dc_source_spec spec;
     struct dc_packed packed;
@@ -18,7 +18,10 @@ struct dc_source_copy {
 
 int dc_source_copy_make(const struct dc_source_spec *from, struct dc_source_copy *ret,
                         struct dc_err *err);
-void dc_source_copy_done(struct dc_source_copy *copy); /* a zeroed one is allowed */
+void dc_source_copy_done(struct dc_source_copy *copy); /* Accepts a zeroed struct. */
 
-/* Whether both name the same bytes, reached in the same way and by the same login. */
+/*
+ * Returns whether two specs refer to the same data, with the same connection settings and
+ * credentials.
+ */
 bool dc_source_is_same(const struct dc_source_spec *a, const struct dc_source_spec *b);
