@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* What stores without regions expect, and Amazon to begin with. */
+/* Stores without regions expect this one. It is also the first guess for AWS. */
 #define USUAL_REGION "us-east-1"
 
 enum { MOVES_MAX = 3, STATUS_UNAUTHORIZED = 401 };
@@ -79,7 +79,10 @@ static bool move_to_region(struct dc_bucket *b, struct dc_bucket_request *r, con
     return true;
 }
 
-/* A token has expired if it was accepted before, or if another request has got a newer one. */
+/*
+ * Handles a 401 and returns whether to retry. The token is presumed expired if it was accepted
+ * before, or if another request has already replaced it.
+ */
 static bool drop_expired_token(struct dc_bucket *b, const struct dc_bucket_request *r)
 {
     if (b->session->since_ms != r->token_ms)
@@ -94,7 +97,7 @@ bool dc_bucket_asks_again(struct dc_bucket *b, struct dc_bucket_request *r, int 
 {
     if (uses_token(b) && status == STATUS_UNAUTHORIZED)
         return drop_expired_token(b, r);
-    /* Amazon names the region in a header, other stores in the body. */
+    /* AWS reports the region in a header, other stores in the body. */
     return move_to_region(b, r, region[0] ? region : why->region);
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * bucket/client.h - where a request to a bucket goes, and how it logs in.
+ * bucket/client.h - sets the URL and credentials of requests to a bucket.
  *
- * The calls of store/store.h and the streams of the engine are both addressed here. All that
- * share a dc_http also share what is learnt: the region, and Google's token.
+ * Used both by store/store.h and by the engine's downloads. All users of one dc_http share the
+ * discovered region and the Google access token.
  */
 #pragma once
 #include <stdbool.h>
@@ -25,33 +25,39 @@ struct dc_bucket {
     struct dc_bucket_session *session;
 };
 
-/* One request, over all its tries. Begins as zeros. */
+/* State that a request keeps across retries. Initialise it to zero. */
 struct dc_bucket_request {
     char *url;
-    char region[DC_REGION]; /* that the last try was signed for */
-    uint64_t token_ms;      /* when its token was received */
-    unsigned moves;         /* to another region */
+    char region[DC_REGION]; /* The region that the last attempt was signed for. */
+    uint64_t token_ms;      /* When the token used by the last attempt was received. */
+    unsigned moves;         /* Number of redirects to another region. */
 };
 
-/* spec and http outlive *ret, which is closed whatever comes of it. */
+/*
+ * Parses the bucket URL in spec. spec and http must outlive *ret. Call dc_bucket_close() even
+ * after a failure.
+ */
 int dc_bucket_open(const struct dc_source_spec *spec, bool is_folder, struct dc_http *http,
                    struct dc_bucket *ret, struct dc_err *err);
-void dc_bucket_close(struct dc_bucket *b); /* a zeroed one is allowed */
+void dc_bucket_close(struct dc_bucket *b); /* Accepts a zeroed struct. */
 
 /* Whether requests carry credentials of any kind. */
 bool dc_bucket_has_login(const struct dc_bucket *b);
 
-/* Whether dc_google_login_start() has to come before the next request. */
+/* Returns whether dc_google_login_start() must fetch a token before the next request. */
 bool dc_bucket_needs_token(const struct dc_bucket *b);
 
-/* Sets the url and the login of *ask, before each try. to: b->url, with any path and query. */
+/*
+ * Sets the URL and credentials in *ask. Call this before each attempt. `to` is a copy of b->url
+ * with the desired path and query.
+ */
 int dc_bucket_address(const struct dc_bucket *b, struct dc_object_url to,
                       struct dc_bucket_request *r, struct dc_http_spec *ask,
                       struct dc_err *err);
 
 /*
- * Whether a refused request is worth repeating at once: the bucket is in another region, or the
- * token has expired. region: of the answer's header; "": it has none.
+ * Returns whether a rejected request should be retried immediately, because the bucket is in
+ * another region or the token has expired. `region` is the x-amz-bucket-region header, or "".
  */
 bool dc_bucket_asks_again(struct dc_bucket *b, struct dc_bucket_request *r, int status,
                           const char *region, const struct dc_refusal *why);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * bucket/object_url.c - where an object of a bucket is, and how it is asked for.
+ * bucket/object_url.c - parses the URLs of objects in buckets, and builds request URLs.
  *
- * A signature covers the path as it is sent, and S3 escapes all but the unreserved characters of RFC 3986 and
- * the slash: "Authenticating Requests (AWS Signature Version 4)", UriEncode(). Amazon's hosts are those of
- * "Virtual hosting of general purpose buckets" in its user guide.
+ * A signature covers the path as sent. S3 escapes everything except slashes and RFC 3986
+ * unreserved characters: see UriEncode() in "Authenticating Requests (AWS Signature Version
+ * 4)". AWS host names follow "Virtual hosting of general purpose buckets" in the S3 user guide.
  */
 #include "bucket/object_url.h"
 
@@ -19,8 +19,9 @@
 #include "decant/cleanup.h"
 #include "net/url.h"
 
-#define S3_SCHEME    "s3://"
-#define URL_MAX      (16 * DC_KIB) /* keys have 1024 bytes, each of which may be escaped */
+#define S3_SCHEME "s3://"
+/* A key has up to 1024 bytes, each of which may be escaped. */
+#define URL_MAX      (16 * DC_KIB)
 #define AMAZON       ".amazonaws.com"
 #define GOOGLE       "storage.googleapis.com"
 #define GOOGLE_LOGIN "storage.cloud.google.com"
@@ -76,7 +77,10 @@ static bool is_region(const char *text, size_t len)
            text[0] != '-';
 }
 
-/* Amazon's are part of a host's name, and have no capitals; others have such as RegionOne or GRA. */
+/*
+ * AWS regions must be lower case because they appear in host names. Other stores use names such
+ * as RegionOne or GRA.
+ */
 static bool suits_store(const struct dc_object_url *u, const char *region)
 {
     return u->origin || !strpbrk(region, CAPITALS);
@@ -94,7 +98,7 @@ static void set_region(struct dc_object_url *u, const char *region, size_t len)
     u->region[len] = '\0';
 }
 
-/* "/KEY" of a key that may be escaped already. */
+/* Sets the path to "/KEY", percent-encoded. The key may already be encoded. */
 static int set_path(struct dc_object_url *u, const char *from, size_t len, struct dc_err *err)
 {
     dc_autofree char *part = strndup(from, len), *plain = part ? dc_url_unescape(part) : NULL;
@@ -117,7 +121,7 @@ static int set_text(char **ret, const char *from, size_t len, struct dc_err *err
     return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "url");
 }
 
-/* What stands behind the host: path[?query][#region]. */
+/* Parses the part after the host: path[?query][#region]. */
 static int take_rest(struct dc_object_url *u, const char *rest, struct dc_err *err)
 {
     size_t path = strcspn(rest, "?#");
@@ -148,8 +152,9 @@ static int split_path(struct dc_object_url *u, struct dc_err *err)
 }
 
 /*
- * [BUCKET.]s3[.REGION].amazonaws.com[.cn], or s3-REGION as it was once. Others of Amazon's, such as those
- * for acceleration or of private networks, are asked as they stand.
+ * Parses an AWS host of the form [BUCKET.]s3[.REGION].amazonaws.com[.cn], or the legacy
+ * s3-REGION. Returns false for other hosts, including accelerated and VPC endpoints, which are
+ * used unchanged.
  */
 static bool is_amazon(const char *host, size_t len, size_t *ret_bucket, const char **ret_region,
                       size_t *ret_region_len)
@@ -195,8 +200,8 @@ static int take_host(struct dc_object_url *u, const char *scheme, const char *ho
 }
 
 /*
- * s3://BUCKET/KEY. Some tools have the endpoint there, as s3://HOST/BUCKET/KEY: no bucket has a port or
- * a name of Amazon's.
+ * Parses s3://BUCKET/KEY. Some tools write s3://HOST/BUCKET/KEY, which is recognised by a port
+ * or an amazonaws.com host.
  */
 static int parse_s3(const char *rest, struct dc_object_url *u, struct dc_err *err)
 {
@@ -224,8 +229,9 @@ static int parse_url(const char *text, struct dc_object_url *u, struct dc_err *e
 }
 
 /*
- * Google's names: storage.cloud.google.com, which the console shows, wants a browser that is logged in. What is
- * given as a URL stays as it is: in some forms the object's slashes are escaped.
+ * Parses a Google URL. The console's host, storage.cloud.google.com, needs a logged-in browser
+ * and is replaced by the API host. The path of an http(s) URL is kept verbatim, because some
+ * forms escape the slashes in the object name.
  */
 static int parse_google(const char *text, struct dc_object_url *u, struct dc_err *err)
 {
@@ -252,7 +258,7 @@ static int parse_google(const char *text, struct dc_object_url *u, struct dc_err
     return u->origin && u->path ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "url");
 }
 
-/* The prefix "model" would match "model-old/" too. */
+/* Ends a prefix with a slash, because "model" would also match "model-old/". */
 static int end_folder(struct dc_object_url *u, struct dc_err *err)
 {
     if (u->query)
@@ -279,7 +285,10 @@ static int parse_any(const char *text, bool is_folder, struct dc_object_url *ret
         return -1;
     if (!suits_store(&u, u.region))
         return fail_region(u.region, err);
-    /* These have other hosts and logins: "Directory bucket naming rules" in the user guide. */
+    /*
+     * Directory buckets use different hosts and authentication. See "Directory bucket naming
+     * rules" in the S3 user guide.
+     */
     if ((u.bucket && dc_ends_with(u.bucket, "--x-s3")) ||
         (u.origin && strstr(u.origin, "--x-s3.s3express-")))
         return dc_fail(err, DC_BAD_INPUT, 0,
@@ -313,8 +322,8 @@ bool dc_object_url_move(struct dc_object_url *u, const char *region)
 }
 
 /*
- * Without a region Amazon's names lead to the bucket all the same. The certificate covers one label before
- * them, so that buckets with dots are asked for by path.
+ * AWS host names also work without a region. The wildcard certificate covers only one label, so
+ * buckets with dots in their name need path-style URLs.
  */
 char *dc_object_request_url(const struct dc_object_url *u)
 {
@@ -366,7 +375,7 @@ static int make_source_url(enum dc_bucket_store store, const char *text, bool is
         return dc_fail(err, DC_BAD_INPUT, 0, "the url begins with \"%.*s\"; expected %s",
                        (int)DC_MIN(strcspn(text, ":/?#@"), (size_t)8), text,
                        stores[store].expected);
-    int mark = web ? 2 : 0; /* "s3" or "gs" */
+    int mark = web ? 2 : 0; /* Length of the "s3" or "gs" to prepend. */
     if (snprintf(ret, DC_OBJECT_URL, "%.*s%s%.*s", mark, scheme, web ? "+" : "", (int)len,
                  text) >= DC_OBJECT_URL)
         return dc_fail(err, DC_BAD_INPUT, 0, "the url is too long; limit: %d bytes",

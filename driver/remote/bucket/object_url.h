@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * bucket/object_url.h - where an object of a bucket is, and how it is asked for.
+ * bucket/object_url.h - parses the URLs of objects in S3 and Google Cloud Storage, and builds
+ * request URLs.
  *
- * A source's url is one of:
+ * A source URL has one of these forms:
  *
- *   s3://BUCKET/KEY              at Amazon
- *   s3+https://HOST/BUCKET/KEY   at another S3 store, or in the form that Amazon's console shows
- *   gs://BUCKET/OBJECT           at Google
- *   gs+https://HOST/PATH         the same, in another form or by another name
+ *   s3://BUCKET/KEY              AWS
+ *   s3+https://HOST/BUCKET/KEY   another S3 store, or a URL from the AWS console
+ *   gs://BUCKET/OBJECT           Google
+ *   gs+https://HOST/PATH         Google, with another host name or path style
  *
- * Those with https also with http. "#REGION" behind it is the region to sign for; without it the server says which.
+ * http is allowed in place of https. A "#REGION" suffix sets the signing region, which is
+ * otherwise learned from the server.
  */
 #pragma once
 #include <stdbool.h>
@@ -18,41 +20,53 @@
 
 enum dc_bucket_store { DC_STORE_S3, DC_STORE_GOOGLE };
 
-#define DC_REGION     40   /* bytes of a region's name, with the NUL */
-#define DC_OBJECT_URL 4096 /* the same of a url that people write     */
+#define DC_REGION     40   /* Buffer size for a region name. */
+#define DC_OBJECT_URL 4096 /* Buffer size for a user-supplied object URL. */
 
 struct dc_object_url {
     enum dc_bucket_store store;
-    char *origin;           /* "https://HOST[:PORT]"; NULL: Amazon's, by bucket and region */
-    char *bucket;           /* NULL: it is in origin or path                   */
-    char *path;             /* "/KEY" or "/BUCKET/KEY", escaped as it is signed */
-    char *query;            /* "versionId=..."; NULL: none                      */
-    char region[DC_REGION]; /* "": not known                                    */
-    bool is_folder;         /* the key may be empty                             */
+    /* "https://HOST[:PORT]", or NULL for AWS, whose host follows from the bucket and region. */
+    char *origin;
+    char *bucket;           /* NULL if the bucket name is part of `origin` or `path`. */
+    char *path;             /* "/KEY" or "/BUCKET/KEY", percent-encoded for signing. */
+    char *query;            /* For example "versionId=...", or NULL. */
+    char region[DC_REGION]; /* Empty if unknown. */
+    bool is_folder;         /* The URL names a prefix, so the key may be empty. */
 };
 
-/* Whether dc_object_url_parse() takes it; else it is of a web server, or none at all. */
+/* Returns whether text starts with one of the S3 or Google URL schemes. */
 bool dc_object_url_is(const char *text);
 int dc_object_url_parse(const char *text, struct dc_object_url *ret, struct dc_err *err);
-void dc_object_url_done(struct dc_object_url *u); /* a zeroed one is allowed */
+void dc_object_url_done(struct dc_object_url *u); /* Accepts a zeroed struct. */
 
-/* The http:// or https:// url to ask, for the region that is known by now; malloc'ed. NULL: out of memory. */
+/*
+ * Returns the malloc'ed http(s) URL to request in the currently known region, or NULL if out of
+ * memory.
+ */
 char *dc_object_request_url(const struct dc_object_url *u);
-/* The source's url of an object below a folder; from malloc. generation: Google's, or NULL. */
+/*
+ * Returns the malloc'ed source URL of the object `path` under a prefix. `generation` is a
+ * Google object generation, or NULL.
+ */
 char *dc_object_url_below(const struct dc_object_url *folder, const char *path,
                           const char *generation);
 
-/* What a server says that its region is. False: that is no region, or the one that is known already. */
+/*
+ * Switches to the region that a server reported. Returns false if it is invalid or unchanged.
+ */
 bool dc_object_url_move(struct dc_object_url *u, const char *region);
 
 /*
- * A source's url of what people write as the url of an object: s3://BUCKET/KEY or gs://BUCKET/OBJECT, or the http(s)
- * url of the object at its endpoint. Checked by dc_object_url_parse().
+ * Converts a user-supplied object URL to a source URL, and validates it. Accepts
+ * s3://BUCKET/KEY, gs://BUCKET/OBJECT, or the object's http(s) URL.
  */
 int dc_object_url_of(enum dc_bucket_store store, const char *text, char ret[DC_OBJECT_URL],
                      struct dc_err *err);
 
-/* The same two of a folder, which may be the whole bucket. Its path ends with a slash. */
+/*
+ * Like dc_object_url_parse() and dc_object_url_of(), for a prefix or a whole bucket. The parsed
+ * path ends with a slash.
+ */
 int dc_folder_url_parse(const char *text, struct dc_object_url *ret, struct dc_err *err);
 int dc_folder_url_of(enum dc_bucket_store store, const char *text, char ret[DC_OBJECT_URL],
                      struct dc_err *err);

@@ -31,7 +31,10 @@ void dc_refusal_parse(const char *body, struct dc_refusal *ret)
     copy_line(document.root, "ServerTime", ret->time, sizeof ret->time);
 }
 
-/* What is wrong, and what to do. Two texts: with credentials, and without. */
+/*
+ * Messages for S3 error codes. `anonymous`, if set, replaces `text` for requests without
+ * credentials.
+ */
 static const struct {
     const char *code;
     enum dc_err_kind kind;
@@ -47,7 +50,9 @@ static const struct {
     {"InvalidAccessKeyId", DC_DENIED, "the server does not know the access key ID", NULL},
     {"SignatureDoesNotMatch", DC_DENIED, "the secret key does not match the access key ID",
      NULL},
-    /* Temporary keys are usually replaced in time, and the next attempt reads the Secret again. */
+    /*
+     * Temporary keys are usually replaced in time, and the next attempt reads the Secret again.
+     */
     {"ExpiredToken", DC_UNAVAILABLE,
      "the session token has expired; put new keys where these came from", NULL},
     {"InvalidToken", DC_DENIED,
@@ -87,7 +92,10 @@ void dc_refusal_explain(const struct dc_refusal *r, const char *name, bool login
     const struct dc_err by_status = *err;
     const int status = dc_err_http_status(err);
 
-    /* A range of an empty object: the status alone says more than the store does. */
+    /*
+     * InvalidRange means that the object is empty. The message for the HTTP status explains
+     * that better.
+     */
     if (!r->code[0] || strcmp(r->code, "InvalidRange") == 0)
         return;
     dc_err_clear(err);

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * bucket/session.c - region and token of a bucket, shared by all connections of one dc_http; and how Google gives tokens.
- */
+/* bucket/session.c - caches a bucket's region and token, and fetches Google access tokens. */
 #include "bucket/session.h"
 
 #include <stdlib.h>
@@ -16,7 +14,7 @@
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 
-enum { SPARE_MS = 60000 }; /* for clocks that differ, and requests that take a while */
+enum { SPARE_MS = 60000 }; /* Renew this early, to allow for clock skew and slow requests. */
 
 static void session_free(void *arg)
 {
@@ -57,12 +55,12 @@ void dc_bucket_session_log_out(struct dc_bucket_session *s)
     dc_secret_free(&s->token);
 }
 
-/* --- Makes the request for a token from the key of a service account, a JSON file from Google's console --- */
+/* --- Building a token request from a Google key file --- */
 
 #define TOKEN_URL "https://oauth2.googleapis.com/token"
 #define SCOPE     "https://www.googleapis.com/auth/devstorage.read_only"
 #define GRANT     "urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Ajwt-bearer"
-enum { HOLDS_S = 3600 /* the longest that is allowed */, TOKEN_MAX = 64 * 1024 };
+enum { HOLDS_S = 3600 /* Google's maximum token lifetime */, TOKEN_MAX = 64 * 1024 };
 
 void dc_google_ask_done(struct dc_google_ask *ask)
 {
@@ -79,7 +77,7 @@ static char *encode(json_t *part)
     return text ? dc_base64url(text, strlen(text)) : NULL;
 }
 
-/* "HEADER.CLAIMS.SIGNATURE" of RFC 7519. */
+/* Creates the signed JWT, "HEADER.CLAIMS.SIGNATURE" (RFC 7519). */
 static int sign(const json_t *file, const char *url, int64_t now_s, char **ret,
                 struct dc_err *err)
 {
@@ -100,7 +98,10 @@ static int sign(const json_t *file, const char *url, int64_t now_s, char **ret,
     return *ret ? 0 : dc_fail(err, DC_INTERNAL, 0, "sign with the service account's key");
 }
 
-/* Of a person, as "gcloud auth application-default login" keeps it: RFC 6749, section 6. NULL: a field is missing. */
+/*
+ * Builds a refresh token request (RFC 6749, section 6) from user credentials saved by "gcloud
+ * auth application-default login". Returns NULL if a field is missing.
+ */
 static char *make_refresh_form(const json_t *file)
 {
     static const char *const fields[] = {"client_id", "client_secret", "refresh_token"};
@@ -124,7 +125,7 @@ int dc_google_ask_make(const char *key_file, int64_t now_s, struct dc_google_ask
     dc_autojson json_t *file = NULL;
 
     if (dc_json_parse(key_file, strlen(key_file), &file, err) != 0) {
-        dc_err_clear(err); /* it may show a part of the key */
+        dc_err_clear(err); /* The parser's message might quote part of the key. */
         return dc_fail(err, DC_BAD_INPUT, 0, "the service account's key is not JSON");
     }
     if (dc_json_text_is(file, "type", "authorized_user"))
@@ -154,7 +155,7 @@ int dc_google_answer_parse(int status, const char *body, char **ret_token,
                            unsigned *ret_seconds, struct dc_err *err)
 {
     dc_autojson json_t *answer = NULL;
-    struct dc_err ignored = {0}; /* errors of servers on the way are no JSON */
+    struct dc_err ignored = {0}; /* Error pages from proxies are not JSON. */
 
     (void)dc_json_parse(body, strlen(body), &answer, &ignored);
     const char *token = dc_json_text_or_empty(answer, "access_token");
@@ -176,7 +177,7 @@ int dc_google_answer_parse(int status, const char *body, char **ret_token,
     return *ret_token ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "token");
 }
 
-/* --- One request for a token, which goes into the session of its dc_http --- */
+/* --- Fetching a token and storing it in the session --- */
 
 #define ANSWER_MAX (128 * DC_KIB)
 enum { ANSWER_MS = 30000 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * bucket/session.h - region and token of a bucket, shared by all connections of one dc_http; and how Google gives tokens.
+ * bucket/session.h - caches a bucket's region and token for all connections of a dc_http, and
+ * fetches Google access tokens.
  */
 #pragma once
 #include <stdint.h>
@@ -11,50 +12,54 @@
 #include "net/http.h"
 
 struct dc_bucket_session {
-    char region[DC_REGION]; /* of the bucket, as a server has reported it; "": unknown */
-    char *token;            /* bearer token; NULL: none                                   */
-    uint64_t since_ms;      /* when the token was received; identifies it */
+    char region[DC_REGION]; /* The bucket's region as reported by the server, or "". */
+    char *token;            /* Bearer token, or NULL. */
+    uint64_t since_ms;      /* When the token was received. Also used to tell tokens apart. */
     uint64_t until_ms;
     bool served;            /* the store has accepted the token at least once */
-    bool refuses_checksums; /* it serves an object only if its checksum is not asked for */
+    bool refuses_checksums; /* The store rejects requests that ask for the object's checksum. */
 };
 
-/* NULL: out of memory. */
+/* Returns the session of http, creating it on first use, or NULL if out of memory. */
 struct dc_bucket_session *dc_bucket_session(struct dc_http *http);
 /* Takes ownership of token. */
 void dc_bucket_session_log_in(struct dc_bucket_session *s, char *token, unsigned seconds);
-/* NULL: there is none, or it is about to expire. */
+/* Returns the token, or NULL if there is none or it is about to expire. */
 const char *dc_bucket_session_token(const struct dc_bucket_session *s);
 void dc_bucket_session_log_out(struct dc_bucket_session *s);
 
 /*
- * Makes the request for a token from the key of a service account, a JSON file from Google's
- * console. Pure. Source: "Using OAuth 2.0 for Server to Server Applications" in Google's identity documentation,
- * and RFC 7523.
+ * The next functions build a token request from a Google service account's JSON key file, and
+ * parse the response. They do no I/O. See Google's "Using OAuth 2.0 for Server to Server
+ * Applications" and RFC 7523.
  */
 
-/* Never logged; all malloc'ed, to be freed by dc_google_ask_done(). */
+/* A token request. Never log it. Free it with dc_google_ask_done(). */
 struct dc_google_ask {
-    char *url;  /* of the service that gives out tokens */
-    char *form; /* body of the request                  */
+    char *url;  /* The token endpoint. */
+    char *form; /* body of the request */
 };
 
-/* now_s: seconds since 1970. DC_BAD_INPUT says what of the key is missing, and never shows it. */
+/*
+ * Builds a token request from the contents of a key file. now_s is Unix time. Fails with
+ * DC_BAD_INPUT if the key is invalid, without revealing the key.
+ */
 int dc_google_ask_make(const char *key_file, int64_t now_s, struct dc_google_ask *ret,
                        struct dc_err *err);
-void dc_google_ask_done(struct dc_google_ask *ask); /* a zeroed one is allowed */
+void dc_google_ask_done(struct dc_google_ask *ask); /* Accepts a zeroed struct. */
 
-/* Parse the response: the token, to be freed by dc_secret_free(), and its lifetime. */
+/* Extracts the token and its lifetime from a response. Free the token with dc_secret_free(). */
 int dc_google_answer_parse(int status, const char *body, char **ret_token,
                            unsigned *ret_seconds, struct dc_err *err);
 
-/* --- One request for a token, which goes into the session of its dc_http --- */
+/* --- Fetching a token and storing it in the session --- */
 
 struct dc_google_login;
 
 /*
- * With spec->password, the file of a service account's key; trust is that of spec, too. done: once, later, unless
- * cancelled, and the login is gone then. DC_DENIED, DC_REMOTE, DC_TIMEOUT.
+ * Starts fetching a token, using the key file contents in spec->password and the TLS settings
+ * of spec. Unless cancelled, `done` is called once from the loop, after *ret has been freed. It
+ * may report DC_DENIED, DC_REMOTE or DC_TIMEOUT.
  */
 int dc_google_login_start(struct dc_http *http, const struct dc_source_spec *spec,
                           void (*done)(void *arg, const struct dc_err *err), void *arg,

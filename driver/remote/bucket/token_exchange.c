@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * bucket/token_exchange.c - one request to a token service; at Google a second one, to become a service account.
+ * bucket/token_exchange.c - sends one request to a token service and, for Google, an optional
+ * second one to impersonate a service account.
  *
- * No redirect is followed: a token goes to the url that was given, and nowhere else.
+ * Redirects are not followed, so a token is only ever sent to the configured URL.
  */
 #include "bucket/token_exchange.h"
 
@@ -22,13 +23,16 @@
 #define BEARER   "Authorization: Bearer "
 #define OAUTH    "urn:ietf:params:oauth:"
 #define SCOPES   "https://www.googleapis.com/auth/"
-#define TEXT_MAX (64 * DC_KIB) /* of a request or an answer */
+#define TEXT_MAX (64 * DC_KIB) /* Size limit for a request or response. */
 
 enum {
-    TOKEN_SIZE = DC_LOGIN_HEADER_SIZE - 32, /* the rest is for the name of its header */
+    TOKEN_SIZE = DC_LOGIN_HEADER_SIZE - 32, /* Leaves room for the header name. */
     ANSWER_MS = 30000,
-    RENEWAL_MIN_S = 10, /* also where a clock is wrong */
-    REPEATED_MIN = 12,  /* bytes that a message and a token do not have in common by chance */
+    RENEWAL_MIN_S = 10, /* Minimum renewal delay, even if a clock is wrong. */
+    /*
+     * A message that shares this many consecutive bytes with the token is assumed to quote it.
+     */
+    REPEATED_MIN = 12,
 };
 
 uint64_t dc_login_renewal_ms(const struct dc_login *login, int64_t now_s)
@@ -38,7 +42,7 @@ uint64_t dc_login_renewal_ms(const struct dc_login *login, int64_t now_s)
     return (uint64_t)DC_MAX(left_s / 2, (int64_t)RENEWAL_MIN_S) * 1000;
 }
 
-/* --- Answers --- */
+/* --- Responses --- */
 
 static void hide_token(char *text, const char *token)
 {
@@ -53,7 +57,9 @@ static void hide_token(char *text, const char *token)
     }
 }
 
-/* Google has OAuth's form of errors at its token service, and its own elsewhere. */
+/*
+ * Google's token service returns OAuth-style errors, while its other APIs use their own format.
+ */
 static void read_google_refusal(const json_t *body, struct dc_refusal *ret)
 {
     const bool is_oauth = dc_json_str(body, "error") != NULL;
@@ -86,7 +92,7 @@ static int fail_refused(const struct dc_exchange_answer *a, const json_t *body,
                    why.code, why.message);
 }
 
-/* It becomes a part of a header. */
+/* Returns whether text is non-empty, fits into size, and is safe to put in an HTTP header. */
 static bool is_usable(const char *text, size_t size)
 {
     for (const char *c = text; *c; c++)
@@ -143,7 +149,7 @@ int dc_exchange_parse(const struct dc_exchange_answer *a, struct dc_login *ret,
 {
     DC_AUTO(dc_login_done) struct dc_login login = {0};
     dc_autojson json_t *body = NULL;
-    struct dc_err ignored = {0}; /* it may show a part of a token */
+    struct dc_err ignored = {0}; /* The parser's message might quote part of a token. */
 
     if (a->step != DC_EXCHANGE_S3)
         (void)dc_json_parse(a->body, strlen(a->body), &body, &ignored);
@@ -165,7 +171,7 @@ struct dc_exchange {
     struct dc_http *http;
     struct dc_exchange_spec spec;
     enum dc_exchange_step step;
-    struct dc_login federated; /* with which a service account is asked for */
+    struct dc_login federated; /* The federated token used to impersonate a service account. */
     struct dc_http_req *req;
     struct dc_buf answer;
     void (*done)(void *arg, struct dc_login *login, const struct dc_err *err);

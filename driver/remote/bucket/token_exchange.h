@@ -1,49 +1,61 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * bucket/token_exchange.h - gives a token service the token of an identity, such as a ServiceAccount, and gets a temporary login.
+ * bucket/token_exchange.h - exchanges an identity token, such as a ServiceAccount token, for
+ * temporary credentials.
  *
- * Sources: "AssumeRoleWithWebIdentity" in the API reference of AWS STS, which Ceph, MinIO and SeaweedFS follow; RFC 8693, Google's
- * "Security Token Service API" (v1, token), and "projects.serviceAccounts.generateAccessToken" of its IAM Credentials API.
+ * Sources: "AssumeRoleWithWebIdentity" in the AWS STS API reference, which Ceph, MinIO and
+ * SeaweedFS follow; RFC 8693; Google's "Security Token Service API" (v1, token); and
+ * "projects.serviceAccounts.generateAccessToken" in its IAM Credentials API.
  */
 #pragma once
 #include "bucket/object_url.h"
 #include "net/http.h"
 #include "net/temporary_login.h"
 
-/* What is asked for. Every role at Amazon allows it, and Google allows no more by default. */
+/*
+ * Requested lifetime of the credentials. Every AWS role allows this, and it is Google's default
+ * maximum.
+ */
 #define DC_LOGIN_S 3600
 
 #define DC_GOOGLE_TOKEN_SERVICE "https://sts.googleapis.com/v1/token"
 #define DC_GOOGLE_ACCOUNTS      "https://iamcredentials.googleapis.com/v1/projects/-/serviceAccounts"
 
-/* Borrowed until the exchange is over. */
+/* Parameters of a token exchange. The strings must stay valid until it finishes. */
 struct dc_exchange_spec {
     enum dc_bucket_store store;
-    const char *url;    /* of the token service */
-    const char *ca_pem; /* NULL: the system's   */
-    const char *token;  /* never logged         */
-    /* S3: the ARN of a role. Google: the address of a service account to become; NULL: none. */
+    const char *url;    /* The token service's endpoint. */
+    const char *ca_pem; /* NULL selects the system CAs. */
+    const char *token;  /* never logged */
+    /*
+     * For S3, a role ARN. For Google, the email address of a service account to impersonate, or
+     * NULL.
+     */
     const char *role;
-    const char *session;  /* S3: for the store's log; 2 to 64 letters, digits and +=,.@_-  */
-    const char *provider; /* Google: the identity provider that knows the token's issuer */
-    const char *accounts; /* Google, with a role: DC_GOOGLE_ACCOUNTS                     */
+    /* S3 only: the session name for audit logs, 2 to 64 letters, digits and +=,.@_- */
+    const char *session;
+    /* Google only: the workload identity provider that trusts the token's issuer. */
+    const char *provider;
+    /* Google only: the base URL for impersonation, normally DC_GOOGLE_ACCOUNTS. */
+    const char *accounts;
 };
 
 struct dc_exchange;
 
 /*
- * done: once, later, unless cancelled, and the exchange is gone then. It takes the texts of *login, which is zeroed after a
- * failure. DC_DENIED: the service has refused. No error has a part of a token.
+ * Starts an exchange. Unless cancelled, `done` is called once from the loop, after *ret has
+ * been freed. It takes ownership of the strings in *login, which is zeroed on failure.
+ * DC_DENIED means that the service refused. Error messages never contain parts of a token.
  */
 int dc_exchange_start(struct dc_http *http, const struct dc_exchange_spec *spec,
                       void (*done)(void *arg, struct dc_login *login, const struct dc_err *err),
                       void *arg, struct dc_exchange **ret, struct dc_err *err);
 void dc_exchange_cancel(struct dc_exchange *x); /* NULL is allowed */
 
-/* In how long a login that has just come is to be renewed: after half of its time. */
+/* Returns the delay before newly issued credentials should be renewed: half their lifetime. */
 uint64_t dc_login_renewal_ms(const struct dc_login *login, int64_t now_s);
 
-/* --- Answers. Pure --- */
+/* --- Parsing responses (no I/O) --- */
 
 enum dc_exchange_step { DC_EXCHANGE_S3, DC_EXCHANGE_GOOGLE, DC_EXCHANGE_GOOGLE_ACCOUNT };
 
@@ -51,10 +63,11 @@ struct dc_exchange_answer {
     enum dc_exchange_step step;
     int status;
     const char *body;
-    const char *sent; /* the token in the request, which a refusal may repeat */
+    /* The token that was sent, so that it can be masked if an error response echoes it. */
+    const char *sent;
     int64_t now_s;
 };
 
-/* *ret ends in dc_login_done(). */
+/* Parses a token service's response. Free *ret with dc_login_done(). */
 int dc_exchange_parse(const struct dc_exchange_answer *answer, struct dc_login *ret,
                       struct dc_err *err);

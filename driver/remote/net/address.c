@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/address.c - blocks of addresses, and whether one is inside. */
+/* net/address.c - matches addresses against CIDR blocks and this host's own addresses. */
 #include "net/address.h"
 
 #include <arpa/inet.h>
@@ -17,7 +17,7 @@
 #include "decant/cleanup.h"
 #include "net/machine.h"
 
-/* --- Which addresses lead to the machine that this program runs on --- */
+/* --- Addresses of this host --- */
 
 #define LINE_MAX_BYTES 512
 
@@ -46,7 +46,10 @@ bool dc_machine_has(int family, const uint8_t *address)
     return found;
 }
 
-/* proc_net(5): the gateway is the third column, a number in the order of this machine. */
+/*
+ * In /proc/net/route, the gateway is the third column, printed as a native-endian hex number
+ * (proc_net(5)).
+ */
 static bool is_route4(const char *line, const uint8_t *address)
 {
     char hop[9];
@@ -57,7 +60,10 @@ static bool is_route4(const char *line, const uint8_t *address)
     return gateway != 0 && memcmp(&gateway, address, sizeof gateway) == 0;
 }
 
-/* net/ipv6/route.c of Linux: the next hop is the fifth column, 32 digits in network order. */
+/*
+ * In /proc/net/ipv6_route, the next hop is the fifth column, as 32 hex digits in network order
+ * (Linux, net/ipv6/route.c).
+ */
 static bool is_route6(const char *line, const uint8_t *address)
 {
     char text[2 * 16 + 1], hop[2 * 16 + 1];
@@ -73,27 +79,32 @@ bool dc_machine_gateway(int family, const uint8_t *address)
     FILE *routes = fopen(four ? "/proc/self/net/route" : "/proc/self/net/ipv6_route", "re");
     char line[LINE_MAX_BYTES];
 
+    /*
+     * Fail safe for IPv4. The IPv6 file is missing if IPv6 is disabled, and then no gateway is
+     * reachable.
+     */
     if (!routes)
-        return four; /* without IPv6 there is no such file, and nothing to reach */
+        return four;
     while (!found && fgets(line, sizeof line, routes))
         found = four ? is_route4(line, address) : is_route6(line, address);
     fclose(routes);
     return found;
 }
 
-/* --- Blocks of addresses --- */
+/* --- CIDR blocks --- */
 
-/* An address by its bytes, in network order; IPv4 in the first four. */
+/* An IP address in network byte order. IPv4 uses the first four bytes. */
 struct address {
     int family;
     uint8_t bytes[16];
 };
 
 struct block {
-    bool (*is)(int family, const uint8_t *address); /* instead of at and bits; NULL: these */
+    /* If set, this function matches addresses instead of `at` and `bits`. */
+    bool (*is)(int family, const uint8_t *address);
     struct address at;
     unsigned bits;
-    char text[DC_ADDRESS_TEXT]; /* as it was written */
+    char text[DC_ADDRESS_TEXT]; /* The original entry, for messages. */
 };
 
 struct dc_addresses {
@@ -247,7 +258,10 @@ static const struct block *find_refusing_block(const struct dc_addresses *p,
     return by && !find_block(p->allow, p->n_allow, a) ? by : NULL;
 }
 
-/* 0.0.0.0 and :: are answered by this host, on its loopback address. */
+/*
+ * If a is 0.0.0.0 or ::, sets *ret to the loopback address that it connects to and returns
+ * true.
+ */
 static bool this_host(const struct address *a, struct address *ret)
 {
     static const uint8_t none[16] = {0};

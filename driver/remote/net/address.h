@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/address.h - which addresses may be spoken to. */
+/* net/address.h - allow and deny lists for the addresses of outgoing connections. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -9,36 +9,43 @@
 
 struct dc_addresses;
 
-/* Entries that stand for what is true when they are asked: see net/machine.h. */
+/*
+ * Special list entries that match this host's current addresses or gateways. They are evaluated
+ * on each check by dc_machine_has() and dc_machine_gateway().
+ */
 #define DC_ADDRESSES_MACHINE "this machine's interfaces"
 #define DC_ADDRESSES_GATEWAY "this machine's gateways"
 
-#define DC_ADDRESSES_MAX 256 /* entries of a list: a policy that people can read is shorter */
+#define DC_ADDRESSES_MAX 256 /* Maximum entries per list, ample for a hand-written policy. */
 #define DC_ADDRESS_TEXT  64
 
 /*
- * Two NULL-terminated lists (each may be NULL) of blocks "10.0.0.0/8", "fd00::/8" or single
- * addresses, or the two entries above. Bits behind the length of a block do not matter. DC_BAD_INPUT names the entry that
- * is none of these. *ret ends in dc_addresses_free().
+ * Creates a policy from two NULL-terminated lists, either of which may be NULL. An entry is a
+ * CIDR block ("10.0.0.0/8", "fd00::/8"), a single address, DC_ADDRESSES_MACHINE or
+ * DC_ADDRESSES_GATEWAY. Host bits in a block are ignored. Fails with DC_BAD_INPUT for an
+ * invalid entry. Free *ret with dc_addresses_free().
  */
 int dc_addresses_new(const char *const *allow, const char *const *deny,
                      struct dc_addresses **ret, struct dc_err *err);
 void dc_addresses_free(struct dc_addresses *a); /* NULL is allowed */
 
 /*
- * An address that is in deny and not in allow is refused, and so is a family that is neither
- * IPv4 nor IPv6; a NULL policy, or one without deny, allows everything. IPv6 addresses that
- * stand for an IPv4 one (::ffff:0:0/96) are held against the IPv4 entries. The address of "this
- * host" (0.0.0.0 and ::), to which the kernel connects as to the loopback one, must also be
- * allowed as that. ret_rule: the entry that refuses it, as it was written.
+ * Returns whether the policy allows connecting to an address. If not, *ret_rule is the matching
+ * deny entry. A NULL policy, or one with no deny list, allows everything. Otherwise an address
+ * is refused if it is in the deny list but not in the allow list, or is neither IPv4 nor IPv6.
+ *
+ * IPv4-mapped addresses (::ffff:0:0/96) are checked against the IPv4 entries. 0.0.0.0 and ::
+ * also require loopback to be allowed, because the kernel connects them to it.
  */
 bool dc_addresses_allow(const struct dc_addresses *a, const struct sockaddr *to,
                         const char **ret_rule);
 
 /* Does the policy refuse anything? */
 bool dc_addresses_matter(const struct dc_addresses *a);
-/* Are they the same entries in the same order? Policies that refuse nothing are all the same. */
+/*
+ * Returns whether two policies have the same entries in the same order, or both deny nothing.
+ */
 bool dc_addresses_same(const struct dc_addresses *a, const struct dc_addresses *b);
 
-/* "127.0.0.1", "::1": for people. */
+/* Formats an address for messages, such as "127.0.0.1" or "::1". Returns ret. */
 const char *dc_address_text(const struct sockaddr *to, char ret[DC_ADDRESS_TEXT]);

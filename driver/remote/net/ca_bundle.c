@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/ca_bundle.c - the file with the system's CAs, on any distribution. */
+/* net/ca_bundle.c - finds the system CA bundle on any distribution. */
 #include "net/ca_bundle.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/call.c - an HTTP request that is tried again while that can help, and a range that resumes. */
+/* net/call.c - HTTP requests with automatic retries and resumable range reads. */
 #include "net/call.h"
 
 #include <inttypes.h>
@@ -11,10 +11,13 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 
-/* The longest answers are a list of 1000 parts, and manifests: parsed, these take twenty times as much. */
+/*
+ * Response size limit. The largest responses are manifests and lists of 1000 parts, which take
+ * twenty times as much memory once parsed.
+ */
 #define TEXT_MAX DC_MIB
 enum {
-    STALL_S = 120, /* a store may think about what it has got */
+    STALL_S = 120, /* A store may take a long time to process an upload. */
     LOOK_S = 2,
     WORTH_REPORTING_MS = 1000,
     LAST_CALL_MS = 3000,
@@ -24,7 +27,7 @@ enum {
 
 static void send_request(struct dc_call *c);
 
-/* --- When to try again --- */
+/* --- Retries --- */
 
 uint64_t dc_retry_wait_ms(const struct dc_backoff *b, unsigned failures, uint32_t retry_after_s)
 {
@@ -59,7 +62,7 @@ static void finish_call(struct dc_call *c, const struct dc_err *err)
     c->server->waits[0] = '\0';
 }
 
-/* The last thing that a callback of the loop does: the call may be gone afterwards. */
+/* Call this last in a loop callback, because done() may free the call. */
 static void report_if_over(struct dc_call *c)
 {
     if (c->over && c->done)
@@ -70,7 +73,7 @@ static void try_again(struct dc_loop_timer *t)
 {
     struct dc_call *c = dc_container_of(t, struct dc_call, again);
 
-    if (c->server->who) /* the time that it names has come */
+    if (c->server->who) /* The retry time in the status text has been reached. */
         c->server->waits[0] = '\0';
     send_request(c);
     report_if_over(c);
@@ -102,7 +105,7 @@ static void fail_or_retry(struct dc_call *c, const struct dc_err *err)
         begin_wait(c, c->tries++, err);
 }
 
-/* --- A range. What is wrong with it is in c->err, and ends the call. --- */
+/* --- Range reads. An error stored in c->err ends the call. --- */
 
 static void ask_for_range(struct dc_call *c, struct dc_http_spec *spec)
 {
@@ -139,7 +142,11 @@ static int begin_range(struct dc_call *c, const struct dc_http_head *head)
     return 0;
 }
 
-/* False: that is enough. A body that ends with the range is left to end, which keeps its connection. */
+/*
+ * Delivers body data to the range. Returns false to stop the transfer, on an error or excess
+ * data. A body that ends exactly with the range finishes normally, so its connection can be
+ * reused.
+ */
 static bool take_range(struct dc_call *c, const char *data, size_t len)
 {
     struct dc_call_range *r = c->read;
@@ -153,13 +160,16 @@ static bool take_range(struct dc_call *c, const char *data, size_t len)
     return skip + n == len;
 }
 
-/* Whatever has become of the connection. */
+/* Returns whether the range is complete, even if the connection failed afterwards. */
 static bool is_range_over(const struct dc_call *c)
 {
     return c->read->at == c->read->end || c->status == STATUS_BEHIND_THE_END;
 }
 
-/* Of an answer that has ended well: a server may send less than was asked for (RFC 9110, section 15.3.7). */
+/*
+ * Detects a successful response that has less data than was requested, which RFC 9110, section
+ * 15.3.7 allows.
+ */
 static int check_range_end(const struct dc_call_range *r, struct dc_err *err)
 {
     if (r->at >= r->total)
@@ -168,7 +178,7 @@ static int check_range_end(const struct dc_call_range *r, struct dc_err *err)
                    "the server's answer ends at byte %" PRIu64 " of %" PRIu64, r->at, r->total);
 }
 
-/* --- One try --- */
+/* --- A single attempt --- */
 
 static void copy_field(char *to, size_t cap, const char *value)
 {
@@ -199,7 +209,8 @@ static bool on_head(void *arg, const struct dc_http_head *head)
     free(c->foreign_url);
     c->foreign_url = head->foreign ? strdup(head->url) : NULL;
     if ((head->location && !c->location) || (head->foreign && !c->foreign_url)) {
-        c->authenticate[0] = '\0'; /* it must not pass for a challenge of the first origin */
+        /* Do not let this challenge be mistaken for one from the original origin. */
+        c->authenticate[0] = '\0';
         (void)dc_fail(&c->err, DC_NO_MEMORY, 0, "URL of a response");
         return false;
     }
@@ -231,7 +242,7 @@ static ssize_t on_send(void *arg, void *to, size_t cap)
     return (ssize_t)len;
 }
 
-/* why: what has become of the connection. */
+/* Finishes or retries the call after an attempt. `why` is the transport error, if any. */
 static void judge_answer(struct dc_call *c, struct dc_err *why)
 {
     if (c->err.kind != DC_OK || (c->read && is_range_over(c))) {
@@ -242,7 +253,10 @@ static void judge_answer(struct dc_call *c, struct dc_err *why)
         send_request(c);
         return;
     }
-    /* A server that refuses need not take the body: what it says counts, not that the connection is gone. */
+    /*
+     * A server may reject a request and disconnect without reading the body. Report its
+     * response, not the connection error.
+     */
     if (c->status >= 300) {
         dc_err_clear(why);
         if (c->server->refused(c, why)) {
@@ -278,7 +292,10 @@ static void on_done(void *arg, int status, const struct dc_err *err)
     report_if_over(c);
 }
 
-/* An answer that trickles never stalls. Who makes only one try looks at a source, and cannot tell that it waits. */
+/*
+ * Times out a response that trickles in, which the stall timeout would miss. Callers that allow
+ * no retries are probing a source and cannot report a wait, so they give up sooner.
+ */
 static void check_pace(struct dc_loop_timer *t)
 {
     enum { SLOW_BYTES = 1024, TRICKLES = 15, TRICKLES_OF_ONE_TRY = 3 };
@@ -334,7 +351,7 @@ static void send_request(struct dc_call *c)
         dc_loop_timer_arm(s->loop, &c->look, LOOK_S * 1000);
 }
 
-/* --- For users --- */
+/* --- Public functions --- */
 
 void dc_call_start(struct dc_call *c)
 {
@@ -376,7 +393,7 @@ int dc_call_pause(struct dc_call *c, unsigned tries, struct dc_err *err)
     c->over = false;
     c->again.fire = end_pause;
     begin_wait(c, tries, &c->err);
-    /* Who looks whether it is stopped learns why it waits. */
+    /* Call stopped() before waiting, so that it can pick up the new status text. */
     if (s->stopped(s->arg))
         return dc_fail(err, DC_CANCELLED, 0, "interrupted");
     while (!c->over) {

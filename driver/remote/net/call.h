@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * net/call.h - an HTTP request that is tried again while that can help, and a range that resumes.
+ * net/call.h - HTTP requests with automatic retries and resumable range reads.
  *
- *   start -> [refused: again at once, or later] -> over
- *
- * What is particular to a kind of server, such as a bucket or a container registry, is in struct dc_call_server.
+ * A call is one request together with its retries. A rejected request is repeated either
+ * immediately or after a backoff. struct dc_call_server holds the behaviour specific to a type
+ * of server, such as an object store or a container registry.
  */
 #pragma once
 #include <stdbool.h>
@@ -17,15 +17,24 @@
 #include "net/http.h"
 #include "net/loop.h"
 
-/* --- When to try again; also for sources, whose connections are no calls --- */
+/* --- Retry delays, also used by downloads that do not use struct dc_call --- */
 
-/* A server that wants to be left alone for longer gets no further try: the owner of the work decides. */
+/*
+ * If a server's Retry-After is longer than this, the call fails and the caller decides when to
+ * retry.
+ */
 #define DC_RETRY_AFTER_MAX_S 60u
 
-/* The wait after so many failures in a row, no shorter than the server's Retry-After (0: none). */
+/*
+ * Returns the backoff delay after `failures` consecutive failures. It is at least the server's
+ * Retry-After (0 if absent), up to DC_RETRY_AFTER_MAX_S.
+ */
 uint64_t dc_retry_wait_ms(const struct dc_backoff *b, unsigned failures,
                           uint32_t retry_after_s);
-/* "WHO is asked again at TIME: WHY". A wait below a second is not worth it, and leaves ret as it is. */
+/*
+ * Writes the status text "WHO is asked again at TIME: WHY". Leaves ret unchanged if the wait is
+ * under a second.
+ */
 void dc_retry_describe(const char *who, uint64_t wait_ms, const struct dc_err *why, char *ret,
                        size_t size);
 
@@ -35,51 +44,71 @@ void dc_retry_describe(const char *who, uint64_t wait_ms, const struct dc_err *w
 
 struct dc_call;
 
-/* Set by its owner; the strings are borrowed. */
+/* Settings and callbacks shared by all calls to one server. The strings are borrowed. */
 struct dc_call_server {
     struct dc_loop *loop;
     struct dc_http *http;
-    const char *ca_pem; /* NULL: the system's */
+    const char *ca_pem; /* NULL selects the system CAs. */
     bool insecure;
-    unsigned max_tries;        /* of each call, beyond the first */
-    struct dc_backoff backoff; /* zero: from 250 ms to 10 s */
-    /* Add url, login and headers to *ask, or change it; all lives as long as the call. */
+    unsigned max_tries;        /* Maximum retries per call, not counting the first attempt. */
+    struct dc_backoff backoff; /* If zeroed, the backoff grows from 250 ms to 10 s. */
+    /*
+     * Sets the URL, credentials and headers in *ask before each attempt. They must stay valid
+     * as long as the call.
+     */
     int (*address)(struct dc_call *c, struct dc_http_spec *ask, struct dc_err *err);
     /*
-     * The answer is c->status, 300 or above: set *err to the reason. DC_REMOTE and DC_TIMEOUT are tried again.
-     * True: ask again at once, which is for the function to bound.
+     * Called if c->status is 300 or above, to set *err. DC_REMOTE and DC_TIMEOUT are retried
+     * after a backoff. Returns true to retry immediately, and must itself limit how often it
+     * does so.
      */
     bool (*refused)(struct dc_call *c, struct dc_err *err);
-    /* NULL, or the same where no answer has come, and *err says why. */
+    /*
+     * Optional. Called if no response arrived, with the reason in *err. Returns true to retry
+     * immediately.
+     */
     bool (*unanswered)(struct dc_call *c, struct dc_err *err);
-    /* NULL, or looks at an answer below 300: -1 if it does not prove what was asked for. */
+    /*
+     * Optional. Validates a response with a status below 300, and returns -1 if it does not
+     * confirm success.
+     */
     int (*check)(struct dc_call *c, struct dc_err *err);
-    /* For the functions that run the loop. True: the work is no longer wanted. */
+    /* Polled by the blocking functions. Returns true to cancel. */
     bool (*stopped)(void *arg);
     void *arg;
-    /* "the registry": waits names it and the time, and tells of a slow answer too; NULL: only the reason */
+    /*
+     * The server's name in `waits`, such as "the registry". Setting it also enables
+     * slow-response detection. If NULL, `waits` contains only the last error.
+     */
     const char *who;
-    char waits[256]; /* what a request waits for; "": none does */
+    char waits[256]; /* Status text that explains why a request is waiting, or "". */
 };
 
 /*
- * A range of a file that a GET reads. Each byte is taken once and in order: another try asks for the rest, and what a server
- * that ignores ranges sends again is skipped. The call ends well also where the file ends before `end`. Further calls may go on
- * with it. DC_CHANGED: the file is no longer the one that was begun.
+ * A byte range to read with GET. Each byte is delivered once, in order: a retry requests only
+ * the rest, and repeated bytes are skipped if the server ignores ranges.
+ *
+ * The call also succeeds if the file ends before `end`. Later calls may continue with the same
+ * struct. Fails with DC_CHANGED if the file's ETag changes.
  */
 struct dc_call_range {
-    uint64_t at, end; /* the next byte, and the one after the last; UINT64_MAX: to the end */
-    /* Bytes from `at` on, which moves afterwards. A failure ends the call, without another try. */
+    /* The next offset to read, and the exclusive end (UINT64_MAX for end of file). */
+    uint64_t at, end;
+    /*
+     * Receives the data at offset `at`, which is advanced afterwards. An error ends the call
+     * without a retry.
+     */
     int (*take)(struct dc_call_range *r, const void *data, size_t len, struct dc_err *err);
-    uint64_t total;          /* bytes of the file, set before take(); 0: not told */
-    char etag[DC_ETAG_SIZE]; /* of what was taken; "": not known */
+    /* The file's size, or 0 if unknown. Set before the first data is delivered. */
+    uint64_t total;
+    char etag[DC_ETAG_SIZE]; /* ETag of the data received so far, or "". */
 };
 
-/* A body that is made while it is sent. */
+/* A request body that is generated while it is sent. */
 struct dc_call_stream {
     /*
-     * The bytes from `at` on, at least one and at most cap; each try begins at 0. A failure
-     * ends the call, without another try.
+     * Produces 1 to cap bytes at offset `at`. Each attempt restarts at 0. An error ends the
+     * call without a retry.
      */
     int (*read)(struct dc_call_stream *s, uint64_t at, void *to, size_t cap, size_t *ret,
                 struct dc_err *err);
@@ -88,58 +117,74 @@ struct dc_call_stream {
 struct dc_call {
     struct dc_call_server *server;
     const char *method;
-    const void *body;              /* borrowed; NULL: none */
-    struct dc_call_stream *stream; /* in place of body; borrowed */
-    size_t len;                    /* of either */
-    bool once;                     /* it is not tried again */
-    struct dc_call_range *read;    /* NULL: the body of a good answer goes to text; borrowed */
-    /* NULL, or runs from the loop when it is over. It may start the call again, or end it. */
+    const void *body;              /* Borrowed. May be NULL. */
+    struct dc_call_stream *stream; /* Alternative to `body`. Borrowed. */
+    size_t len;                    /* Length of `body` or `stream`. */
+    bool once;                     /* Do not retry. */
+    /* The range to read, borrowed. If NULL, the response body is stored in `text`. */
+    struct dc_call_range *read;
+    /* Optional. Called from the loop when the call finishes. It may restart or end the call. */
     void (*done)(struct dc_call *c);
 
-    /* --- The answer, once it is over --- */
+    /* --- The response, valid once the call has finished --- */
     bool over;
     struct dc_err err;
     int status;
     char etag[DC_ETAG_SIZE], region[64], authenticate[2048], sha256[64], range[64];
-    char *location; /* freed with the call; NULL: none */
-    /* The URL that has answered, if a redirect has left the origin; else NULL. Freed with the call. */
+    char *location; /* The Location header, or NULL. Owned by the call. */
+    /*
+     * The final URL if a redirect left the original origin, otherwise NULL. Owned by the call.
+     */
     char *foreign_url;
     int64_t date_s;
     char modified[40], image_digest[160], content_type[128], version[256];
-    uint64_t chunk_min, chunk_max; /* 0: not told */
-    int64_t length;                /* -1: not told */
-    struct dc_buf text;            /* 1 MiB at most, unless its max is set higher */
-    unsigned tries;                /* that failed */
+    /* A registry's limits on upload chunks, or 0 if not reported. */
+    uint64_t chunk_min, chunk_max;
+    int64_t length;     /* Content-Length, or -1. */
+    struct dc_buf text; /* The response body. Limited to 1 MiB unless text.max is raised. */
+    unsigned tries;     /* Retries so far. */
 
-    /* --- Its own --- */
+    /* --- Private --- */
     struct dc_http_req *req;
     struct dc_loop_timer again, look;
-    uint64_t came;                 /* bytes of the body since the last look */
-    unsigned slow_looks, trickles; /* in a row, with too few bytes; of these, with some */
+    uint64_t came; /* Body bytes received since the last speed check. */
+    /* Consecutive speed checks that were too slow, and how many of those saw any data. */
+    unsigned slow_looks, trickles;
     size_t sent;
-    uint64_t skip; /* bytes of this body that the range has had */
+    uint64_t skip; /* Bytes of this body to discard, because they precede the range's offset. */
     uint32_t retry_after_s;
     char range_header[64];
     const char *range_headers[2];
 };
 
 /*
- * What stands above "The answer" is set; the rest is zero, or of an earlier call that is over. One that cannot
- * even begin is over on return, without done(). Ends in dc_call_end().
+ * Starts a call. The caller sets the request fields. The rest must be zero, or left from a
+ * finished call. If the call cannot start, it is already finished on return and done() is not
+ * called. Release it with dc_call_end().
  */
 void dc_call_start(struct dc_call *c);
-/* Start it and run the loop until it is over: -1 is its failure, or DC_CANCELLED. */
+/*
+ * Starts a call and runs the loop until it finishes. Fails with the call's error or
+ * DC_CANCELLED.
+ */
 int dc_call_run(struct dc_call *c, struct dc_err *err);
-void dc_call_end(struct dc_call *c); /* over or not; a zeroed one is allowed */
-/* The body of the answer; never NULL. */
+/* Cancels the call if it is running, and releases it. Accepts a zeroed struct. */
+void dc_call_end(struct dc_call *c);
+/* Returns the response body, never NULL. */
 const char *dc_call_text(const struct dc_call *c);
 
-/* Whether the failure of a call that is over may pass within the time that calls wait. */
+/* Returns whether a finished call failed with an error that is worth retrying soon. */
 bool dc_call_may_pass(const struct dc_call *c);
-/* Run the loop for as long as a call would wait after this failure, the one of so many tries. DC_CANCELLED: it was stopped. */
+/*
+ * Runs the loop for the backoff delay after `tries` failures. Fails with DC_CANCELLED if
+ * stopped.
+ */
 int dc_call_pause(struct dc_call *c, unsigned tries, struct dc_err *err);
-/* For tidying up after work that has failed or was stopped: one try, of a few seconds at most, whatever becomes of it. */
+/*
+ * Runs a best-effort cleanup request after a failure or cancellation. Makes one attempt of at
+ * most a few seconds, and ignores the result.
+ */
 void dc_call_run_last(struct dc_call *c);
 
-/* Run the loop until something has happened. DC_CANCELLED: it was stopped. */
+/* Waits for events and runs one loop iteration. Fails with DC_CANCELLED if stopped. */
 int dc_call_server_step(struct dc_call_server *s, struct dc_err *err);

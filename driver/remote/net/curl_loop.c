@@ -10,7 +10,7 @@
 #include "decant/cleanup.h"
 #include "net/request.h"
 
-/* One socket of curl's, from its first interest until CURL_POLL_REMOVE. */
+/* A socket that the loop watches for curl, until CURL_POLL_REMOVE. */
 struct http_socket {
     struct dc_loop_fd w;
     struct http_socket *next;
@@ -22,7 +22,10 @@ void http_enter(struct dc_http *http)
     http->busy++;
 }
 
-/* Applies only to sockets with dead_peer_s, whose peer has been silent for that long. */
+/*
+ * Shuts down a socket whose peer has not responded for `dead_peer_s`. Ignores sockets without
+ * that setting.
+ */
 static void shut_down_if_silent(int fd)
 {
     struct tcp_info tcp;
@@ -38,8 +41,9 @@ static void shut_down_if_silent(int fd)
 }
 
 /*
- * A load balancer keeps acknowledging data for a server that has died, and curl keeps an HTTP/2
- * connection after a timeout. It reports the socket only if no other request uses it.
+ * Closes dead connections after a timeout. A load balancer keeps acknowledging data for a
+ * server that has died, and curl would reuse the HTTP/2 connection. All sockets are checked
+ * because curl reports the request's socket only if no other request uses it.
  */
 static void drop_silent_connections(const struct dc_http *http, CURL *timed_out)
 {
@@ -52,7 +56,10 @@ static void drop_silent_connections(const struct dc_http *http, CURL *timed_out)
         shut_down_if_silent(s->w.fd);
 }
 
-/* Only where the loop called us: a user's own call never runs another request's done(). */
+/*
+ * Completes finished transfers. Call this only from loop callbacks, so that an API call never
+ * runs another request's done().
+ */
 static void http_collect(struct dc_http *http)
 {
     CURLMsg *msg;
@@ -89,8 +96,8 @@ static void http_destroy(struct dc_http *http)
 }
 
 /*
- * A socket callback that fails makes curl refuse all further work on the multi handle. The
- * requests are told; those that come later get a new one.
+ * After a socket callback fails, curl refuses all further work on the multi handle. Fail the
+ * active requests and create a new handle for later ones.
  */
 static void http_break_down(struct dc_http *http)
 {
@@ -98,13 +105,14 @@ static void http_break_down(struct dc_http *http)
 
     (void)dc_fail(&err, DC_NO_MEMORY, 0, "no resources to watch a connection");
     http_fail_all(http, &err);
-    http_sweep(http); /* takes them out; adds none while it is broken */
+    http_sweep(http); /* Removes the failed requests, and adds none while `broken` is set. */
     curl_multi_cleanup(http->multi);
     http->multi = NULL;
     http->broken = false;
     dc_loop_timer_disarm(http->loop, &http->timer);
+    /* If this fails, http_sweep() fails the remaining requests. */
     if (http->first)
-        (void)http_multi(http, &err); /* without one they fail */
+        (void)http_multi(http, &err);
     http_sweep(http);
 }
 
@@ -133,7 +141,7 @@ static void socket_ready(struct dc_loop_fd *w, uint32_t events)
     if (events & (EPOLLERR | EPOLLHUP))
         mask |= CURL_CSELECT_ERR;
     http_enter(http);
-    (void)curl_multi_socket_action(http->multi, w->fd, mask, &running); /* s may be gone now */
+    (void)curl_multi_socket_action(http->multi, w->fd, mask, &running); /* This may free s. */
     http_collect(http);
     http_leave(http);
 }
@@ -168,8 +176,8 @@ static int socket_watch(struct dc_http *http, curl_socket_t fd, int what, struct
         return -1;
     made->next = http->sockets;
     http->sockets = made;
-    (void)curl_multi_assign(http->multi, fd,
-                            dc_steal(made)); /* fails for unknown sockets only */
+    /* fails for unknown sockets only */
+    (void)curl_multi_assign(http->multi, fd, dc_steal(made));
     return 0;
 }
 
@@ -184,7 +192,7 @@ static void socket_free(struct http_socket *s)
     free(s);
 }
 
-/* curl's word on what it waits for. */
+/* CURLMOPT_SOCKETFUNCTION: curl reports which events it needs on a socket. */
 static int on_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *sock)
 {
     struct dc_http *http = arg;
@@ -271,7 +279,7 @@ int dc_http_new(struct dc_loop *loop, struct dc_http **ret, struct dc_err *err)
         return dc_fail(err, DC_NO_MEMORY, 0, "http client");
     *http = (struct dc_http){
         .loop = loop, .timer.fire = timer_fire, .defer.fire = defer_fire, .due.fire = due_fire};
-    /* Counted by curl, thread-safe since 7.84. */
+    /* curl reference-counts this call, which is thread-safe since 7.84. */
     http->global = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
     if (!http->global || http_multi(http, err) != 0) {
         http_destroy(http);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * net/header.c - header lines that people add to requests.
- * RFC 9110 sections 5.1, 7.2, 7.6.1, 13.1 and 14.2; RFC 9112 section 6.
+ * net/header.c - validates user-supplied HTTP headers. See RFC 9110 sections 5.1, 7.2, 7.6.1,
+ * 13.1 and 14.2, and RFC 9112 section 6.
  */
 #include "net/header.h"
 
@@ -41,7 +41,7 @@ static const struct {
 
 int dc_header_check(const char *line, struct dc_err *err)
 {
-    /* tchar of RFC 9110, section 5.6.2 */
+    /* The characters allowed in a header name: tchar in RFC 9110, section 5.6.2. */
     size_t len = strspn(line, "!#$%&'*+-.^_`|~0123456789"
                               "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ");
 

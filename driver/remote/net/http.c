@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/http.c - requests as their users see them: start, resume, cancel. */
+/* net/http.c - the public functions to start, resume and cancel requests. */
 #include "net/http.h"
 
 #include <assert.h>
@@ -9,11 +9,12 @@
 #include "decant/cleanup.h"
 #include "net/request.h"
 
-enum { LOOKS_PER_STALL = 4 }; /* so a stall is seen within 1.25 times its time */
+/* Checks per stall timeout, so a stall is detected within 1.25 times the timeout. */
+enum { LOOKS_PER_STALL = 4 };
 
 /*
- * That a download keeps open. By itself curl keeps four for each request that runs, so it would close most of them whenever the
- * many connections of a fill of files wait for the disk.
+ * Size of a download's connection cache. curl's default is four per active request, so a
+ * multi-file download would lose most of its connections whenever it waits for the disk.
  */
 #define SOURCE_CONNECTIONS 128L
 
@@ -93,7 +94,7 @@ static int req_make(struct dc_http *http, const struct dc_http_spec *spec,
 void dc_http_keep_connections(struct dc_http *http, unsigned connections)
 {
     http->kept_connections = connections;
-    if (http->multi) /* without it, it is only slower */
+    if (http->multi) /* A failure here only costs speed. */
         (void)curl_multi_setopt(http->multi, CURLMOPT_MAXCONNECTS,
                                 connections > 0 ? (long)connections : SOURCE_CONNECTIONS);
 }

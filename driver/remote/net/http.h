@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * net/http.h - HTTP requests over libcurl, driven by a dc_loop. Used by sources (large bodies,
- * back-pressure) and by the Kubernetes client (small bodies, endless watches).
+ * net/http.h - asynchronous HTTP requests using libcurl and a dc_loop. Used by sources (large
+ * bodies with back-pressure) and by the Kubernetes client (small bodies and long-running
+ * watches).
  *
- * Redirects of GET and HEAD are followed here, not by libcurl: at most max_redirects, http(s)
- * only, never from https to http. What was given for one origin (headers, user, bearer, client
- * certificate) never leaves it, also not when a redirect leads back.
+ * This module, not libcurl, follows redirects for GET and HEAD: at most max_redirects, http(s)
+ * only, and never from https to http. Custom headers, credentials and the client certificate
+ * are dropped when a redirect leaves the origin, even if a later one leads back.
  */
 #pragma once
 #include <errno.h>
@@ -18,107 +19,133 @@
 #include "net/loop.h"
 
 struct dc_http;     /* a connection pool on a loop */
-struct dc_http_req; /* one request                 */
+struct dc_http_req; /* one request */
 
 int dc_http_new(struct dc_loop *loop, struct dc_http **ret, struct dc_err *err);
 /*
- * Which addresses its connections may go to (net/address.h says how lists are read): each that a
- * name resolves to is checked when a socket to it is opened, for every hop. One that is refused
- * is DC_DENIED, unless another address of the name serves.
+ * Restricts the addresses that the pool may connect to. See dc_addresses_new() for the list
+ * syntax. Each resolved address is checked when its socket is opened, including after
+ * redirects. A request fails with DC_DENIED if all of the host's addresses are refused.
  *
- * Through a proxy of the environment it is the proxy that resolves the name and connects. A name is
- * then looked up here too: one that has a refused address is DC_DENIED, and the proxy hears nothing
- * of it; one that is not known here is the proxy's to refuse. The proxy itself may be anywhere.
+ * A proxy resolves names itself, so the name is first resolved locally too. If any address is
+ * refused, the request fails with DC_DENIED without contacting the proxy. Names that do not
+ * resolve locally are left to the proxy. The proxy's own address is not restricted.
  *
- * Before the first request. Later only the same lists again, for open connections are not
- * looked at again; others are DC_BAD_INPUT, and so are lists that cannot be read.
+ * Call this before the first request. Later calls must pass the same lists, because open
+ * connections are not rechecked. Changed or invalid lists fail with DC_BAD_INPUT.
  */
 int dc_http_restrict(struct dc_http *http, const char *const *allow, const char *const *deny,
                      struct dc_err *err);
 struct dc_source_spec;
 /*
- * dc_http_restrict() with the lists of a source; and its proxies and their CA, for all requests with use_proxy_env. These are
- * taken before the first request, and stay. DC_BAD_INPUT: one is no proxy, or the CA no certificate.
+ * Applies a source's network settings: its address lists (see dc_http_restrict()), and its
+ * proxies and proxy CA for requests with `use_proxy_env`. Call this before the first request.
+ * The proxies cannot be changed later. Fails with DC_BAD_INPUT if a proxy or the CA is invalid.
  */
 int dc_http_route(struct dc_http *http, const struct dc_source_spec *spec, struct dc_err *err);
-/* Bodies come no faster than this, all requests together; 0: no limit. May be called again. */
+/* Limits the combined download rate of all requests. 0 means unlimited. May be called again. */
 void dc_http_limit(struct dc_http *http, uint64_t bytes_per_s);
-/* Whether that limit is why bodies come at this rate, and no faster. */
+/* Returns whether the rate limit is the likely bottleneck at the observed rate bytes_per_s. */
 bool dc_http_is_limited(const struct dc_http *http, uint64_t bytes_per_s);
-/* Bytes of bodies that its requests have taken, all together. */
+/* Returns the total body bytes received by the pool's requests. */
 uint64_t dc_http_received(const struct dc_http *http);
-/* For who reads by another protocol under the same limit: when it may ask for more, and that it has asked. */
-uint64_t dc_http_wait_ms(struct dc_http *http); /* 0: now */
+/*
+ * These let other protocols share the rate limit. The first returns how long to wait before
+ * reading more, and the second charges bytes to the limit.
+ */
+uint64_t dc_http_wait_ms(struct dc_http *http);
 void dc_http_count(struct dc_http *http, uint64_t bytes);
-/* While more than so many connections are open, each request that ends closes one. 0: 128. */
+/*
+ * Sets the size of the connection cache. Above it, each finished request closes a connection. 0
+ * selects the default of 128.
+ */
 void dc_http_keep_connections(struct dc_http *http, unsigned connections);
-/* Forget where redirects have led (keep_mirror): the next request asks the first url again. */
+/*
+ * Forgets the redirect target cached by `keep_mirror`, so the next request uses the original
+ * URL.
+ */
 void dc_http_leave_mirror(struct dc_http *http);
 /*
- * Send this header line with every request that a redirect leads from another origin to the
- * origin of url, and with no other. Both are copied, and replace those of an earlier call.
+ * Sets a header to send only on requests that are redirected to url's origin from another
+ * origin. Both strings are copied, and replace those of an earlier call.
  */
 int dc_http_set_redirect_header(struct dc_http *http, const char *url, const char *line,
                                 struct dc_err *err);
-/* What its users have in common beside connections, such as a login; one at most, freed with it. */
+/*
+ * Attaches shared user data, such as credentials, to the pool. Can be called only once. The
+ * data is freed with the pool.
+ */
 void dc_http_attach(struct dc_http *http, void *what, void (*free_it)(void *what));
-void *dc_http_attached(const struct dc_http *http); /* NULL: nothing yet */
-/* Cancels what runs, without callbacks. NULL is allowed. */
+void *dc_http_attached(const struct dc_http *http); /* Returns NULL if nothing is attached. */
+/* Frees the pool, cancelling its requests without callbacks. Accepts NULL. */
 void dc_http_free(struct dc_http *http);
 
 enum dc_http_take {
-    DC_HTTP_TAKEN, /* all bytes taken                                                  */
-    DC_HTTP_FULL,  /* none taken: the same bytes come again after dc_http_resume()     */
-    DC_HTTP_STOP,  /* enough: end the request; done() is called with DC_OK             */
+    DC_HTTP_TAKEN, /* All bytes were consumed. */
+    /* Nothing was consumed. The same bytes are delivered again after dc_http_resume(). */
+    DC_HTTP_FULL,
+    DC_HTTP_STOP, /* End the request early. done() is called with DC_OK. */
 };
 
-/* What the final response (after redirects) said, before its body. */
+/* The status and headers of the final response, after redirects. */
 struct dc_http_head {
-    int status;             /* 200, 206, 404, ...; 203 is reported as 200             */
-    int64_t content_length; /* -1: not told                                           */
-    bool has_range;         /* Content-Range names a part                             */
-    uint64_t range_first, range_last; /* of that part, both included                  */
-    uint64_t range_total; /* also of a 416, which names no part; 0: '*', or none    */
-    bool accept_ranges;   /* Accept-Ranges: bytes, or a 206 */
-    bool redirected;      /* it comes from elsewhere than the url says */
-    bool foreign;    /* a redirect has left the origin of the url, and its credentials behind */
-    bool remembered; /* from where an earlier request was led: the url was not asked */
-    const char *etag; /* as sent, with quotes and W/; NULL: none. Valid in head() */
+    int status;                       /* 200, 206, 404, ...; 203 is reported as 200 */
+    int64_t content_length;           /* -1 if unknown. */
+    bool has_range;                   /* Content-Range specifies a byte range. */
+    uint64_t range_first, range_last; /* Inclusive bounds from Content-Range. */
+    /* The total size from Content-Range, also set for a 416. 0 if it is '*' or absent. */
+    uint64_t range_total;
+    bool accept_ranges; /* Accept-Ranges: bytes, or a 206 */
+    bool redirected;    /* The response comes from a redirect target. */
+    bool foreign;       /* A redirect left the original origin, so credentials were dropped. */
+    bool remembered;    /* The request went straight to a cached redirect target. */
+    const char *etag;   /* Verbatim, with quotes and W/, or NULL. Valid only during head(). */
     const char *last_modified;
-    int64_t date_s; /* the server's time, since 1970; not above 0: it does not say */
-    bool settled; /* Last-Modified is so much older than Date that no other version bears it */
-    const char *content_encoding; /* NULL: the bytes are what they are; cut when long */
-    uint32_t retry_after_s;       /* 0: not told                                      */
-    const char *content_type;     /* NULL: not told; cut when long                    */
-    const char *authenticate;     /* WWW-Authenticate: Bearer where it is offered; NULL: none */
-    const char *image_digest;     /* Docker-Content-Digest; NULL: none                */
-    const char *bucket_region;    /* x-amz-bucket-region; NULL: none                  */
-    const char *version;          /* x-amz-version-id; NULL: none                     */
-    const char *sha256;           /* x-amz-checksum-sha256, in base64; NULL: none     */
-    const char *checksum, *checksum_name; /* any x-amz-checksum-NAME; NULL: none */
-    bool checksum_is_whole;               /* x-amz-checksum-type: FULL_OBJECT */
-    const char *range; /* of an upload, what the server has of it: "0-LAST"; NULL: none */
-    uint64_t chunk_min, chunk_max; /* OCI-Chunk-Min-Length, -Max-Length; 0: not told */
-    const char *link;     /* Link, if it has a rel="next"; NULL: none; "": too long      */
-    bool etag_is_opaque;  /* S3: encrypted with a key of KMS or of the customer, so no MD5 */
-    const char *location; /* of an answer that is followed by nobody here; NULL: none */
-    const char *url;      /* that has answered */
+    int64_t date_s; /* The Date header as Unix time. Not positive if missing. */
+    /* Last-Modified is old enough, compared with Date, to identify a single version. */
+    bool settled;
+    const char *content_encoding; /* NULL if absent or "identity". Possibly truncated. */
+    uint32_t retry_after_s;       /* 0 if absent. */
+    const char *content_type;     /* NULL if absent or too long. */
+    const char *authenticate;  /* WWW-Authenticate, preferring a Bearer challenge, or NULL. */
+    const char *image_digest;  /* Docker-Content-Digest, or NULL. */
+    const char *bucket_region; /* x-amz-bucket-region, or NULL. */
+    const char *version;       /* x-amz-version-id, or NULL. */
+    const char *sha256;        /* x-amz-checksum-sha256 in base64, or NULL. */
+    /* The value and NAME of an x-amz-checksum-NAME header, or NULL. */
+    const char *checksum, *checksum_name;
+    bool checksum_is_whole; /* x-amz-checksum-type: FULL_OBJECT */
+    /*
+     * The Range header, "0-LAST", which reports how much of an upload the server has. May be
+     * NULL.
+     */
+    const char *range;
+    uint64_t chunk_min, chunk_max; /* OCI-Chunk-Min-Length and OCI-Chunk-Max-Length, or 0. */
+    /* The Link header if it has rel="next", otherwise NULL. "" if it is too long. */
+    const char *link;
+    bool etag_is_opaque; /* The S3 object uses SSE-KMS or SSE-C, so its ETag is not an MD5. */
+    /* The Location header of a response that was not followed as a redirect, or NULL. */
+    const char *location;
+    const char *url; /* The final URL, after redirects. */
 };
 
 /* Callbacks, all on the loop's thread. */
 struct dc_http_events {
-    /* Optional. The head of the final response; return false to end the request (done: DC_OK). */
+    /*
+     * Optional. Receives the final response's headers. Return false to end the request, in
+     * which case done() gets DC_OK.
+     */
     bool (*head)(void *arg, const struct dc_http_head *head);
-    /* Optional; NULL: the body is dropped. */
+    /* Optional. Receives the response body, which is otherwise discarded. */
     enum dc_http_take (*body)(void *arg, const void *data, size_t len);
     /*
-     * With send_bytes: the next part of the body, at most cap bytes; 0 or less ends the request
-     * (done: DC_REMOTE), for the owner knows why.
+     * Required with `send_bytes`. Supplies up to cap bytes of the request body. Returning 0 or
+     * less aborts the request with a generic DC_REMOTE, since the caller knows the real cause.
      */
     ssize_t (*send)(void *arg, void *to, size_t cap);
     /*
-     * Required. Exactly once, last, unless cancelled. err->kind: DC_OK when the whole response
-     * arrived (whatever its status), DC_REMOTE, DC_TIMEOUT, ... when not. req dies on return.
+     * Required. Called last and exactly once, unless the request is cancelled. err->kind is
+     * DC_OK if the whole response arrived, whatever its status. The request is freed on return.
      */
     void (*done)(void *arg, int status, const struct dc_err *err);
     void *arg;
@@ -127,60 +154,94 @@ struct dc_http_events {
 struct dc_temporary_login;
 
 struct dc_http_spec {
-    const char *method;         /* NULL: GET                                              */
-    const char *url;            /* http:// or https://                                    */
-    const char *const *headers; /* whole lines, NULL-terminated; NULL: none               */
-    /* Headers without secrets, which redirects take along to any origin: Range, If-Range.    */
+    const char *method;         /* NULL means GET. */
+    const char *url;            /* http:// or https:// */
+    const char *const *headers; /* NULL-terminated "Name: value" lines, or NULL. */
+    /*
+     * Non-secret headers, such as Range and If-Range, which are also sent after cross-origin
+     * redirects.
+     */
     const char *const *plain_headers;
-    const void *body; /* copied; NULL: none                                     */
+    const void *body; /* Copied. May be NULL. */
     size_t body_len;
-    /* Instead of body: so many bytes of events->send, once the server asks for them or a second
-     * has passed (Expect: 100-continue). With large_body. */
+    /*
+     * Length of a body to stream from events->send, instead of `body`. Sending starts after 100
+     * Continue or one second. Use together with `large_body`.
+     */
     uint64_t send_bytes;
-    const char *connect_to; /* "HOST:PORT", in place of where url's name leads; NULL: there */
-    const char *user, *password; /* basic authentication; NULL: none                      */
-    const char *bearer;          /* bearer token; NULL: none                              */
-    /* If it holds one: in place of user, password, and the header of its name; NULL: none */
+    const char *connect_to; /* "HOST:PORT" to connect to instead of the URL's host, or NULL. */
+    const char *user, *password; /* For basic authentication, or NULL. */
+    const char *bearer;          /* Bearer token, or NULL. */
+    /*
+     * Optional renewable credentials. Once set, they replace `user`, `password` and any header
+     * with the same name as theirs.
+     */
     struct dc_temporary_login *login;
-    /* Region to sign the request for, with user and password as the keys of an S3 store (AWS Signature Version 4);
-     * NULL: it is not signed. */
+    /*
+     * If not NULL, sign the request for this region with AWS Signature Version 4, using `user`
+     * and `password` as the S3 keys.
+     */
     const char *s3_region;
-    const char
-        *s3_body; /* the SHA-256 of the body in hex, which is signed; NULL: it has no body */
-    const char *ca_file; /* NULL: the system's, or ca_pem                         */
-    const char *ca_pem;  /* PEM text, copied; NULL: none                          */
-    const char *cert_file, *key_file; /* client certificate; NULL: none                   */
-    const char *cert_pem, *key_pem;   /* the same as text                                 */
-    bool insecure;               /* do not verify the server                              */
-    uint32_t connect_timeout_ms; /* 0: 10 s                                               */
-    uint32_t total_timeout_ms;   /* 0: none                                               */
-    uint32_t dead_peer_s; /* close a connection that acknowledges nothing for so long; 0: off */
-    uint32_t stall_timeout_s; /* fail when less than 1 byte/s comes for so long; 0: off;
-                                    does not run while the receiver is full               */
-    unsigned max_redirects;   /* 0: a redirect is an ordinary answer                   */
-    bool keep_mirror;         /* go straight to where the last answer came from, when that
-                                    was a redirect's; see dc_http_leave_mirror()          */
-    bool use_proxy_env;       /* honour http_proxy and friends (sources yes, API no)   */
-    bool large_body;          /* a connection of its own, so that a full receiver stops
-                                    the peer: HTTP/1.1, and HTTP/2 from servers that speak
-                                    nothing else                                          */
+    /* Hex SHA-256 of the body, for the S3 signature. NULL if there is no body. */
+    const char *s3_body;
+    const char *ca_file; /* If this and `ca_pem` are NULL, the system CAs are used. */
+    const char *ca_pem;  /* Trusted CAs as PEM text, or NULL. */
+    const char *cert_file, *key_file; /* Paths of the client certificate and key, or NULL. */
+    const char *cert_pem, *key_pem;   /* The client certificate and key as PEM text. */
+    bool insecure;                    /* do not verify the server */
+    uint32_t connect_timeout_ms;      /* 0 means 10 s. */
+    uint32_t total_timeout_ms;        /* 0 means no timeout. */
+    /*
+     * Close a connection if the peer acknowledges nothing for this long. 0 disables the check.
+     */
+    uint32_t dead_peer_s;
+    /*
+     * Fail if less than 1 byte/s arrives for this long, not counting back-pressure. 0 disables
+     * the check.
+     */
+    uint32_t stall_timeout_s;
+    unsigned max_redirects; /* If 0, a redirect is returned as an ordinary response. */
+    /*
+     * Cache where this URL redirects to, and go there directly next time. See
+     * dc_http_leave_mirror().
+     */
+    bool keep_mirror;
+    /*
+     * Honour http_proxy and related settings. Set for sources, but not for the Kubernetes API.
+     */
+    bool use_proxy_env;
+    /*
+     * Use a dedicated connection, so that back-pressure reaches the server. This means
+     * HTTP/1.1, unless the server supports only HTTP/2.
+     */
+    bool large_body;
 };
 
 /* The HTTP status of an error when a proxy denies access: RFC 9110 section 15.5.8. */
 #define DC_HTTP_PROXY_DENIED 407
 
-/* err->sys of what does not get better within seconds: an unknown host, redirects without end. */
+/*
+ * Value of err->sys for failures that a quick retry will not fix, such as an unknown host or a
+ * redirect loop.
+ */
 #define DC_HTTP_LASTING ENXIO
-/* err->sys: what has answered is not TLS. */
+/* Value of err->sys if the server does not speak TLS. */
 #define DC_HTTP_NO_TLS EPROTONOSUPPORT
 
-/* Start. Everything in spec is copied. *ret is valid until done() returns or _cancel(). */
+/*
+ * Starts a request, copying everything in spec. *ret is valid until done() returns or
+ * dc_http_cancel() is called.
+ */
 int dc_http_start(struct dc_http *http, const struct dc_http_spec *spec,
                   const struct dc_http_events *events, struct dc_http_req **ret,
                   struct dc_err *err);
-/* After DC_HTTP_FULL: it can go on. Not from inside body() or send(). */
+/*
+ * Resumes a request that was paused with DC_HTTP_FULL. Do not call this from body() or send().
+ */
 void dc_http_resume(struct dc_http_req *req);
-/* Give the request to another owner. Also from inside one of its callbacks. */
+/* Replaces the request's callbacks. May be called from one of them. */
 void dc_http_set_events(struct dc_http_req *req, const struct dc_http_events *events);
-/* End it now; no more callbacks. Not from inside a callback of this request. */
+/*
+ * Cancels a request without further callbacks. Do not call this from one of its own callbacks.
+ */
 void dc_http_cancel(struct dc_http_req *req);

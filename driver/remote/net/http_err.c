@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/http_err.c - curl's codes as kinds, each with a word on what to do. */
+/* net/http_err.c - maps curl error codes to error kinds and advice. */
 #include "net/request.h"
 
 #include <string.h>
@@ -33,13 +33,19 @@ static const struct {
     {CURLE_WEIRD_SERVER_REPLY, DC_REMOTE, "the answer is not HTTP; check the port"},
 };
 
-/* Not our text: OpenSSL's for the alert of RFC 7301 section 3.2; curl has no code for it. */
+/*
+ * Not our text: curl has no error code for the ALPN alert (RFC 7301 section 3.2), so match
+ * OpenSSL's message.
+ */
 bool http_err_protocol(CURLcode rc, const char *detail)
 {
     return rc == CURLE_SSL_CONNECT_ERROR && strstr(detail, "no application protocol");
 }
 
-/* Not our text: OpenSSL's and curl's; curl has one code for all of it. */
+/*
+ * Not our text: curl uses one error code for all certificate problems, so match the messages of
+ * OpenSSL and curl.
+ */
 static const char *certificate_hint(const char *detail)
 {
     if (strstr(detail, "subject name") || strstr(detail, "host name") ||
@@ -78,12 +84,14 @@ void http_err_set(struct dc_err *err, CURLcode rc, const char *name, const char 
         const char *hint = rc == CURLE_PEER_FAILED_VERIFICATION ? certificate_hint(what) : NULL;
         (void)dc_fail(err, meanings[i].kind, 0, "%s: %s; %s", name, what,
                       hint ? hint : meanings[i].hint);
+        /* Set afterwards, so that no strerror() text is appended. */
         if (rc == CURLE_COULDNT_RESOLVE_HOST)
-            err->sys = DC_HTTP_LASTING; /* its text would say no more */
+            err->sys = DC_HTTP_LASTING;
         if (rc == CURLE_PEER_FAILED_VERIFICATION && !hint)
             (void)dc_err_set_problem(err, DC_PROBLEM_UNTRUSTED_CA);
+        /* OpenSSL reports "wrong version number" if the peer does not speak TLS. */
         if (rc == CURLE_SSL_CONNECT_ERROR && strstr(what, "wrong version number"))
-            err->sys = DC_HTTP_NO_TLS; /* OpenSSL's words */
+            err->sys = DC_HTTP_NO_TLS;
         return;
     }
     (void)dc_fail(err, DC_REMOTE, 0, "%s: %s", name, what);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/http_head.c - what the header lines of a response say. */
+/* net/http_head.c - parses response headers. */
 #include "net/http_head.h"
 
 #include <curl/curl.h>
@@ -11,10 +11,13 @@
 
 #include "base/num.h"
 
-/* A window of a rate limit lasts minutes, and is waited for in steps that every caller takes. */
+/*
+ * Caps the delay from a RateLimit header. A window can last minutes, but callers give up on
+ * delays longer than this.
+ */
 #define LIMIT_ASKED_AGAIN_S 60ull
 
-/* A number that must be followed by `end`; moves *at behind it. */
+/* Parses a number followed by the character `end`, and advances *at past both. */
 static bool take_number(const char **at, char end, uint64_t *ret)
 {
     char digits[24];
@@ -54,7 +57,7 @@ static void head_range(struct dc_http_head *say, const char *value)
 {
     struct http_range r = {0};
 
-    (void)http_content_range(value, &r); /* one that is not understood names nothing */
+    (void)http_content_range(value, &r); /* A malformed header counts as absent. */
     say->has_range = r.part;
     say->range_first = r.first;
     say->range_last = r.last;
@@ -62,9 +65,9 @@ static void head_range(struct dc_http_head *say, const char *value)
 }
 
 /*
- * RFC 9110 section 8.8.2.2: a date stands for one version only when it is older than the answer,
- * by a second when one clock has made both. A minute forgives two clocks. Reproducible builds give
- * all their files one date of the last century.
+ * Returns whether Last-Modified is a strong validator. RFC 9110 section 8.8.2.2 requires it to
+ * be a second older than Date. A minute allows for separate clocks. Dates before 2000 are
+ * rejected because reproducible builds give all files the same old date.
  */
 static bool is_settled(const struct http_head *h)
 {
@@ -91,7 +94,7 @@ static void head_start(struct http_head *h, const char *line)
     const char *status = strchr(line, ' ');
     uint64_t code = 0;
 
-    /* "HTTP/1.1 200 OK", "HTTP/2 200 ": three digits after the first blank. */
+    /* The status code follows the first space, as in "HTTP/1.1 200 OK" or "HTTP/2 200 ". */
     if (status && strspn(status + 1, "0123456789") == 3) {
         char digits[4] = {status[1], status[2], status[3], '\0'};
 
@@ -112,7 +115,10 @@ static uint32_t retry_after(const char *value)
     return (uint32_t)DC_MIN(seconds, 86400u);
 }
 
-/* A value that does not fit is as good as none: half a validator compares wrong. */
+/*
+ * Copies a header value, or returns NULL if it does not fit. A truncated ETag would compare
+ * incorrectly.
+ */
 static const char *copy_value(char *to, size_t cap, const char *value)
 {
     if (strlen(value) >= cap)
@@ -121,7 +127,10 @@ static const char *copy_value(char *to, size_t cap, const char *value)
     return to;
 }
 
-/* RateLimit: "POLICY";r=REMAINING;t=SECONDS, of draft-ietf-httpapi-ratelimit-headers. */
+/*
+ * Returns SECONDS, capped, from RateLimit: "POLICY";r=REMAINING;t=SECONDS
+ * (draft-ietf-httpapi-ratelimit-headers).
+ */
 static uint32_t limit_ends(const char *value)
 {
     for (const char *at = strchr(value, ';'); at; at = strchr(at, ';')) {
@@ -132,7 +141,7 @@ static uint32_t limit_ends(const char *value)
     return 0;
 }
 
-/* What lists of files, and the files in them, come with. */
+/* Parses the pagination, rate limit and encryption headers used in multi-file downloads. */
 static void head_field_files(struct http_head *h, const char *name, const char *value)
 {
     if (strcasecmp(name, "link") == 0) {
@@ -149,7 +158,10 @@ static void head_field_files(struct http_head *h, const char *name, const char *
 
 #define CHECKSUM_FIELDS "x-amz-checksum-"
 
-/* name: the rest of it. An object has a checksum of one algorithm. */
+/*
+ * Parses an x-amz-checksum-NAME header, where `name` is the suffix. An object has only one
+ * checksum algorithm.
+ */
 static void head_field_checksum(struct http_head *h, const char *name, const char *value)
 {
     if (strcasecmp(name, "sha256") == 0)
@@ -164,7 +176,10 @@ static void head_field_checksum(struct http_head *h, const char *name, const cha
     }
 }
 
-/* What container registries and object stores say. A server may offer several ways to log in, one a line. */
+/*
+ * Parses the headers of container registries and object stores. WWW-Authenticate may be
+ * repeated, once per authentication scheme.
+ */
 static void head_field_store(struct http_head *h, const char *name, const char *value)
 {
     if (strcasecmp(name, "content-type") == 0) {
@@ -241,7 +256,7 @@ static void correct_status(struct dc_http_head *say)
 
 #define LOCATION_FIELD "location:"
 
-/* Signed URLs can be many KiB long, so only a response that has one gets memory for it. */
+/* Stores the Location header on the heap, because signed URLs can be many KiB long. */
 static void store_location(struct http_head *h, const char *value, size_t len)
 {
     for (; len > 0 && (*value == ' ' || *value == '\t'); len--)
@@ -261,7 +276,7 @@ static void store_location(struct http_head *h, const char *value, size_t len)
 
 void http_head_line(struct http_head *h, const char *line, size_t len)
 {
-    char text[2 * sizeof h->link]; /* longer than any field that is stored in an array */
+    char text[2 * sizeof h->link]; /* Larger than any of the fixed-size header buffers. */
 
     while (len > 0 && (line[len - 1] == '\n' || line[len - 1] == '\r' || line[len - 1] == ' '))
         len--;
@@ -276,7 +291,10 @@ void http_head_line(struct http_head *h, const char *line, size_t len)
     if (h->complete)
         return;
     if (len == 0) {
-        /* 101: what follows is in another protocol, which the request has asked for. */
+        /*
+         * 101 is also final: the connection switches to the protocol that the request asked
+         * for.
+         */
         h->complete = h->say.status >= 200 || h->say.status == 101;
         correct_status(&h->say);
         h->say.accept_ranges = h->say.accept_ranges || h->say.status == 206;

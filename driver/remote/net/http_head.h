@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/http_head.h - the header lines of one response, read one by one. */
+/* net/http_head.h - parses response headers line by line. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -16,33 +16,35 @@ enum http_location {
     HTTP_LOCATION_NO_MEMORY,
 };
 
-/* Starts zeroed, and ends in http_head_done(). */
+/* Header parser state. Initialise it to zero, and release it with http_head_done(). */
 struct http_head {
-    struct dc_http_head say; /* its strings point into the members below */
+    /* The parsed headers. Their strings point into the members below. */
+    struct dc_http_head say;
     char etag[256], last_modified[64], content_encoding[32];
     char content_type[128], authenticate[2048], image_digest[160], bucket_region[64],
         sha256[64], range[64], version[256];
     char link[2048], checksum[128], checksum_name[16];
-    uint32_t limit_ends_s; /* RateLimit: when requests are allowed again; 0: not told */
+    /* Seconds until the rate limit resets, from the RateLimit header, or 0. */
+    uint32_t limit_ends_s;
     enum http_location location_state;
-    char *location;            /* from malloc; NULL unless it is STORED */
-    bool complete;             /* the empty line after a final status has come            */
-    bool ends_with_connection; /* the body: it has neither a length nor chunks         */
+    char *location; /* Owned. NULL unless the state is HTTP_LOCATION_STORED. */
+    bool complete;  /* The empty line that ends the final response's headers has arrived. */
+    bool ends_with_connection; /* The body has no Content-Length and is not chunked. */
 };
 
 /*
- * Take one line as it came, with its line end. A status line starts a new head: after 100
- * Continue the real one follows. Lines after the empty one are trailers and ignored.
- * RFC 9112 section 2.1, 4, 5; RFC 9110 section 14.4 (Content-Range), 10.2.3 (Retry-After).
+ * Parses one raw header line, including its line ending. A status line resets the state, as
+ * happens after 100 Continue. Trailers are ignored. See RFC 9112 sections 2.1, 4 and 5, and RFC
+ * 9110 sections 14.4 (Content-Range) and 10.2.3 (Retry-After).
  */
 void http_head_line(struct http_head *h, const char *line, size_t len);
-/* Free what it owns, and zero it for the next response. */
+/* Frees the parser's memory and resets it for the next response. */
 void http_head_done(struct http_head *h);
 
 struct http_range {
-    bool part;            /* false: asterisk for the part, there is no such byte */
-    uint64_t first, last; /* of the part, both included                          */
-    uint64_t total;       /* 0: asterisk                                         */
+    bool part;            /* False if the range is '*', meaning that it cannot be satisfied. */
+    uint64_t first, last; /* Inclusive byte offsets. */
+    uint64_t total;       /* 0 if the total size is '*'. */
 };
-/* The value of Content-Range, "bytes FIRST-LAST/TOTAL". False: not understood. */
+/* Parses a Content-Range value, "bytes FIRST-LAST/TOTAL". Returns false if it is malformed. */
 bool http_content_range(const char *value, struct http_range *ret);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/http_limits.c - whom connections may reach, and how fast bodies may come. */
+/* net/http_limits.c - enforces the address policy and the download rate limit. */
 #include <sys/socket.h>
 
 #include "base/num.h"
@@ -10,12 +10,12 @@
 /* --- A token bucket --- */
 
 /*
- * What may be saved up while nothing comes: a tenth of a second's bytes, for timers are late by
- * milliseconds and a receiver takes some of what is due at once.
+ * The bucket holds a tenth of a second's worth of bytes, and at least 16 KiB. This absorbs late
+ * timers and data that arrives in chunks.
  */
 enum { SAVE_PARTS = 10, SAVE_LEAST = 16 * 1024 };
 
-/* No machine is faster, and products with nanoseconds of a second stay within 128 bits. */
+/* Higher than any real rate, and low enough to avoid overflow in the 128-bit arithmetic. */
 #define RATE_MAX ((uint64_t)INT64_MAX / 4)
 
 void dc_rate_init(struct dc_rate *r, uint64_t per_s, uint64_t now_ns)
@@ -23,7 +23,7 @@ void dc_rate_init(struct dc_rate *r, uint64_t per_s, uint64_t now_ns)
     *r = (struct dc_rate){.per_s = DC_MIN(per_s, RATE_MAX), .at_ns = now_ns};
 }
 
-/* Add what has become due since the last look; parts of a byte stay for the next one. */
+/* Adds the tokens earned since the last refill. Fractions of a byte carry over. */
 static void rate_refill(struct dc_rate *r, uint64_t now_ns)
 {
     int64_t most = (int64_t)DC_MAX(r->per_s / SAVE_PARTS, (uint64_t)SAVE_LEAST);
@@ -64,8 +64,6 @@ void dc_rate_spend(struct dc_rate *r, uint64_t bytes)
         r->tokens -= (int64_t)DC_MIN(bytes, (uint64_t)UINT32_MAX);
 }
 
-/* --- Limits of requests --- */
-
 /* --- Addresses --- */
 
 int dc_http_restrict(struct dc_http *http, const char *const *allow, const char *const *deny,
@@ -86,14 +84,14 @@ int dc_http_restrict(struct dc_http *http, const char *const *allow, const char 
     return 0;
 }
 
-/* curl is about to connect to one of the addresses that a name has; others may follow. */
+/* Called by curl for each resolved address that it tries. Enforces the address policy. */
 static curl_socket_t on_open_socket(void *arg, curlsocktype purpose, struct curl_sockaddr *to)
 {
     struct dc_http_req *req = arg;
     const char *rule = NULL;
 
     (void)purpose;
-    /* Where a proxy is, its user has said: the rules are for what sources name. */
+    /* The policy applies to a source's host, not to an explicitly configured proxy. */
     bool to_proxy = req->proxy && !req->looking;
     if (!to_proxy && !dc_addresses_allow(req->http->addresses, &to->addr, &rule)) {
         (void)dc_address_text(&to->addr, req->refused);
@@ -108,7 +106,10 @@ static curl_socket_t on_open_socket(void *arg, curlsocktype purpose, struct curl
     return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
 }
 
-/* curl may close a socket before it says CURL_POLL_REMOVE, and the parent of a confined child may still have its copy. */
+/*
+ * Removes the socket from epoll before closing it. curl may close it before CURL_POLL_REMOVE,
+ * while a sandbox's parent still holds a duplicate.
+ */
 static int on_close_socket(void *loop, curl_socket_t fd)
 {
     return dc_loop_close_fd(loop, fd);
@@ -145,9 +146,9 @@ void dc_http_limit(struct dc_http *http, uint64_t bytes_per_s)
 
     dc_rate_init(&rate, bytes_per_s, dc_clock_ns());
     if (rate.per_s == http->rate.per_s)
-        return; /* the same again keeps what is owed */
+        return; /* The rate is unchanged, so keep the current token balance. */
     http->rate = rate;
-    if (http->due.armed) /* who waits looks at the new one */
+    if (http->due.armed) /* Recheck throttled requests against the new rate. */
         dc_loop_timer_arm(http->loop, &http->due, 0);
 }
 
@@ -174,7 +175,7 @@ void dc_http_count(struct dc_http *http, uint64_t bytes)
 
 static void due_arm(struct dc_http *http, uint64_t wait_ns)
 {
-    const uint64_t longest_ms = 3600u * 1000u; /* then it looks again */
+    const uint64_t longest_ms = 3600u * 1000u; /* Longer waits are split into steps. */
     uint64_t ms = wait_ns / DC_NS_PER_MS + 1;
 
     dc_loop_timer_arm(http->loop, &http->due, DC_MIN(ms, longest_ms));
@@ -192,7 +193,8 @@ bool http_limits_holds(struct dc_http_req *req)
     if (wait_ns == 0)
         return false;
     req->flow = HTTP_HELD;
-    due_arm(http, wait_ns); /* later than before: others have taken something since */
+    /* This may postpone the timer if other requests have used tokens. */
+    due_arm(http, wait_ns);
     return true;
 }
 

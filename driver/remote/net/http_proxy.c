@@ -2,13 +2,11 @@
 /*
  * net/http_proxy.c - requests through a proxy.
  *
- * Where addresses are refused, the host is looked up first, and only then is the proxy asked:
+ * If an address policy is set, curl first resolves the host without opening a socket. The
+ * request is then either refused or sent through the proxy.
  *
- * start -> looking (curl resolves; no socket is opened) -> through the proxy
- *              +-> refused
- *
- * A proxy resolves the name again, and may see another address: what it must not reach it has to
- * refuse itself. This keeps out what a URL says plainly.
+ * The proxy resolves the name again and may get a different address, so it must enforce its own
+ * restrictions. The local check only stops URLs that plainly point to a denied address.
  */
 #include <stdio.h>
 #include <string.h>
@@ -21,8 +19,9 @@
 #include "net/request.h"
 
 enum {
-    LOOKUP_MS = 3000, /* nodes behind a proxy often know no names outside: no long wait */
-    LOOKED_S = 60,    /* as long as curl remembers an address                             */
+    /* Keep this short, because nodes behind a proxy often cannot resolve external names. */
+    LOOKUP_MS = 3000,
+    LOOKED_S = 60, /* How long a successful check is cached. Matches curl's DNS cache. */
 };
 
 static struct http_looked *find_looked(struct dc_http *http, const char *origin)
@@ -41,7 +40,7 @@ static void remember_origin(struct dc_http *http, const char *origin)
     struct http_looked *l = &http->looked[http->next_looked++ % DC_LEN(http->looked)];
 
     if (strlen(origin) >= sizeof l->host)
-        return; /* looked up each time */
+        return; /* Too long to cache, so it is checked every time. */
     memcpy(l->host, origin, strlen(origin) + 1);
     l->until_ns = dc_clock_ns() + LOOKED_S * DC_NS_PER_S;
 }
@@ -53,7 +52,8 @@ static int set_proxy_options(struct dc_http_req *req, struct dc_err *err)
         CURLoption option;
         const char *value;
     } texts[] = {
-        {CURLOPT_PROXY, proxy ? proxy->url : ""}, /* "": not that of the environment either */
+        /* "" also disables proxies from the environment. */
+        {CURLOPT_PROXY, proxy ? proxy->url : ""},
         {CURLOPT_NOPROXY, ""},
         {CURLOPT_PROXYUSERNAME, proxy ? proxy->user : NULL},
         {CURLOPT_PROXYPASSWORD, proxy ? proxy->password : NULL},
@@ -135,8 +135,8 @@ void http_proxy_failed(struct dc_http_req *req, CURLcode rc, struct dc_err *err)
     curl_easy_getinfo(req->easy, CURLINFO_REQUEST_SIZE, &asked);
     if (http_proxy_denies_access(req)) {
         code = DC_HTTP_PROXY_DENIED;
-        http_head_done(
-            &req->head); /* as after a failed CONNECT, the server has sent no status */
+        /* As after a failed CONNECT, report no status, since the server itself sent none. */
+        http_head_done(&req->head);
     }
     if (code == DC_HTTP_PROXY_DENIED)
         (void)dc_fail_http(

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/http_setup.c - a request's options, told to curl. */
+/* net/http_setup.c - sets the curl options of a request. */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/ssl.h>
@@ -15,9 +15,12 @@
 #include "net/request.h"
 #include "net/temporary_login.h"
 
-/* --- Whether a TLS connection was closed or cut --- */
+/* --- Detecting truncated TLS connections --- */
 
-/* OpenSSL's, of each connection. An address may be used again, after a new handshake. */
+/*
+ * OpenSSL info callback that records a close_notify alert. A new handshake clears the record,
+ * because the SSL object's address may be reused.
+ */
 static void on_tls(const SSL *ssl, int where, int alert)
 {
     struct dc_http *http = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
@@ -28,7 +31,7 @@ static void on_tls(const SSL *ssl, int where, int alert)
         http->closed_tls = NULL;
 }
 
-/* For each connection, to a server or to a proxy. */
+/* Configures the SSL_CTX of each new connection to a server or proxy. */
 static CURLcode on_context(CURL *easy, void *context, void *arg)
 {
     const struct dc_http_req *req = arg;
@@ -40,8 +43,7 @@ static CURLcode on_context(CURL *easy, void *context, void *arg)
     SSL_CTX_set_info_callback(context, on_tls);
     if (req->shares_trust && http->trust.store)
         is_set = SSL_CTX_set1_verify_cert_store(context, http->trust.store) == 1;
-    else if (
-        http->proxy_ca) /* curl's options replace the system's CAs, and cannot add to them */
+    else if (http->proxy_ca) /* curl can only replace the CAs, not add one. */
         is_set = http_trust_add(SSL_CTX_get_cert_store(context), http->proxy_ca);
     return is_set ? CURLE_OK : CURLE_OUT_OF_MEMORY;
 }
@@ -64,7 +66,7 @@ void http_note_tls(struct dc_http_req *req)
 
     req->tls = NULL;
     if (req->only_head || status == 204 || status == 304)
-        return; /* they have no body: RFC 9112 section 6.3 */
+        return; /* These responses have no body (RFC 9112 section 6.3). */
     if (req->head.ends_with_connection &&
         curl_easy_getinfo(req->easy, CURLINFO_TLS_SSL_PTR, &session) == CURLE_OK && session &&
         session->backend == CURLSSLBACKEND_OPENSSL)
@@ -80,15 +82,19 @@ bool http_is_cut(const struct dc_http_req *req)
 
 enum {
     CONNECT_TIMEOUT_MS = 10000,
-    LARGE_BUFFER = 128 * 1024, /* more gains nothing: curl hands out 16 KiB at a time */
+    /* A larger buffer does not help, since curl delivers 16 KiB at a time. */
+    LARGE_BUFFER = 128 * 1024,
     SMALL_BUFFER = 16 * 1024,
     SEND_BUFFER = 256 * 1024,
 };
 
-/* The SHA-256 of nothing. */
+/* The SHA-256 of an empty body. */
 #define NO_BODY "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
-/* Collects the first failure, so that a list of options reads as a list. */
+/*
+ * Records the first curl_easy_setopt() failure, so that options can be set without checking
+ * each one.
+ */
 struct setter {
     CURL *easy;
     CURLcode rc;
@@ -102,7 +108,7 @@ struct setter {
 
 static void set_blob(struct setter *s, CURLoption option, const char *pem)
 {
-    /* curl copies it and does not write to it; its type is not const. */
+    /* Casting away const is safe, because curl only copies the data. */
     struct curl_blob blob = {
         .data = (void *)(uintptr_t)pem, .len = strlen(pem), .flags = CURL_BLOB_COPY};
 
@@ -122,14 +128,14 @@ static void set_system_bundle(struct setter *s)
 
 static void set_tls(struct setter *s, const struct dc_http_spec *spec)
 {
-    if (!dc_broker()) /* a confined process gets the CAs from its parent */
+    if (!dc_broker()) /* A sandboxed process gets the CAs from its parent. */
         set_system_bundle(s);
     if (spec->insecure) {
         SET(s, CURLOPT_SSL_VERIFYPEER, 0L);
         SET(s, CURLOPT_SSL_VERIFYHOST, 0L);
     }
     if (spec->ca_pem || spec->ca_file)
-        SET(s, CURLOPT_CAPATH, NULL); /* theirs instead of the system's, not beside them */
+        SET(s, CURLOPT_CAPATH, NULL); /* Custom CAs replace the system CAs. */
     if (spec->ca_pem)
         set_blob(s, CURLOPT_CAINFO_BLOB, spec->ca_pem);
     else if (spec->ca_file)
@@ -155,7 +161,8 @@ static void set_method(struct setter *s, const struct dc_http_spec *spec)
     if (spec->body) {
         SET(s, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)spec->body_len);
         SET(s, CURLOPT_COPYPOSTFIELDS, spec->body);
-        SET(s, CURLOPT_UPLOAD_BUFFERSIZE, (long)SMALL_BUFFER); /* or 64 KiB for each request */
+        /* The default would allocate 64 KiB per request. */
+        SET(s, CURLOPT_UPLOAD_BUFFERSIZE, (long)SMALL_BUFFER);
     }
     if (spec->send_bytes > 0) {
         SET(s, CURLOPT_UPLOAD, 1L);
@@ -175,7 +182,9 @@ static int set_user_timeout(void *seconds, curl_socket_t fd, curlsocktype purpos
     return CURL_SOCKOPT_OK;
 }
 
-/* Keepalives cover an idle connection. Without a user timeout, TCP resends data for 15 minutes. */
+/*
+ * Keepalives cover an idle connection. Without a user timeout, TCP resends data for 15 minutes.
+ */
 static void detect_dead_peer(struct setter *s, uint32_t seconds)
 {
     const long interval_s = DC_MAX((long)seconds / 3, 1L);
@@ -202,7 +211,7 @@ static void set_limits(struct setter *s, const struct dc_http_spec *spec)
 
 static int headers_add(struct curl_slist **list, const char *line, struct dc_err *err)
 {
-    /* A line break inside would be a header of the user's choice more. */
+    /* A line break would allow header injection. */
     if (strpbrk(line, "\r\n") || !strchr(line, ':'))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "an extra header is not \"Name: value\" on one line");
@@ -215,8 +224,9 @@ static int headers_add(struct curl_slist **list, const char *line, struct dc_err
 }
 
 /*
- * No "Expect: 100-continue": it costs a second with servers that do not know it. Without a body curl has none,
- * and would sign the line that takes it off.
+ * Suppresses "Expect: 100-continue", which costs a second if the server ignores it, except for
+ * streamed bodies. S3 requests are left alone: curl omits the header when there is no body, and
+ * would sign the line that suppresses it.
  */
 static int set_expect(struct dc_http_req *req, const struct dc_http_spec *spec,
                       struct dc_err *err)
@@ -228,7 +238,7 @@ static int set_expect(struct dc_http_req *req, const struct dc_http_spec *spec,
                : -1;
 }
 
-/* S3 wants this header signed, which curl 7.88 does not add. */
+/* Adds x-amz-content-sha256, which S3 requires in the signature and curl 7.88 does not add. */
 static int set_s3_body(struct dc_http_req *req, const struct dc_http_spec *spec,
                        struct dc_err *err)
 {
@@ -241,7 +251,7 @@ static int set_s3_body(struct dc_http_req *req, const struct dc_http_spec *spec,
     return headers_add(&req->all, line, err);
 }
 
-/* renewed: a line in place of that with its name; NULL: none. */
+/* Builds the header lists. `renewed`, if not NULL, replaces any header of the same name. */
 static int set_headers(struct dc_http_req *req, const struct dc_http_spec *spec,
                        const char *renewed, struct dc_err *err)
 {
@@ -270,7 +280,10 @@ static int set_headers(struct dc_http_req *req, const struct dc_http_spec *spec,
     return 0;
 }
 
-/* A confined process cannot read the system's CAs. Without any, curl says that it cannot. */
+/*
+ * Uses the parent's copy of the system CAs, which a sandboxed process cannot read. If there is
+ * none, curl reports the error.
+ */
 static void set_parents_trust(struct setter *s, CURLoption blob_option, CURLoption path_option)
 {
     const char *pem = dc_broker()->get_authorities(true);
@@ -283,7 +296,10 @@ static void set_parents_trust(struct setter *s, CURLoption blob_option, CURLopti
     SET(s, path_option, NULL);
 }
 
-/* to: "HOST:[PORT]"; NULL: as the url says. Host header and TLS name stay those of the url. */
+/*
+ * Connects to `to` ("HOST:[PORT]"), or to the URL's host if it is NULL. The Host header and TLS
+ * server name still come from the URL.
+ */
 static int set_way(struct dc_http_req *req, const char *to, struct dc_err *err)
 {
     dc_autofree char *way = to ? dc_asprintf("::%s", to) : NULL;
@@ -320,7 +336,7 @@ bool http_misses_service(struct dc_http_req *req, CURLcode rc, bool connected)
 
     if (req->to_service)
         return has_no_address && name_service(req, req->http->no_service);
-    if (rc != CURLE_OK && !req->stopped) /* the Service may exist by the next try */
+    if (rc != CURLE_OK && !req->stopped) /* The Service may exist by the next attempt. */
         req->http->no_service[0] = '\0';
     return false;
 }
@@ -342,7 +358,10 @@ int dc_http_set_redirect_header(struct dc_http *http, const char *url, const cha
     return 0;
 }
 
-/* http_forget_secrets() removes it again when the next redirect leaves this origin. */
+/*
+ * Adds the header set by dc_http_set_redirect_header(). http_forget_secrets() removes it when a
+ * redirect leaves this origin.
+ */
 static int add_redirect_header(struct dc_http_req *req, struct dc_err *err)
 {
     const char *origin = req->http->redirect_origin;
@@ -353,7 +372,8 @@ static int add_redirect_header(struct dc_http_req *req, struct dc_err *err)
     int rc = headers_add(&req->of_hop, req->http->redirect_header, err);
     for (const struct curl_slist *h = req->plain; rc == 0 && h; h = h->next)
         rc = headers_add(&req->of_hop, h->data, err);
-    curl_easy_setopt(req->easy, CURLOPT_HTTPHEADER, req->of_hop); /* only stores the pointer */
+    /* This only stores the pointer, so it cannot fail. */
+    curl_easy_setopt(req->easy, CURLOPT_HTTPHEADER, req->of_hop);
     return rc;
 }
 
@@ -379,7 +399,7 @@ int http_setup_url(struct dc_http_req *req, struct dc_err *err)
 
 void http_forget_secrets(struct dc_http_req *req)
 {
-    /* Setting to nothing cannot fail. */
+    /* Clearing options cannot fail. */
     curl_easy_setopt(req->easy, CURLOPT_AWS_SIGV4, NULL);
     curl_easy_setopt(req->easy, CURLOPT_HTTPAUTH, (long)CURLAUTH_BASIC);
     curl_easy_setopt(req->easy, CURLOPT_USERNAME, NULL);

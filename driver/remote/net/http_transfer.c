@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * net/http_transfer.c - the life of a request between its start and its end.
+ * net/http_transfer.c - the life cycle of a request.
  *
- * start -> added to curl -> head lines -> head() -> body()... -> done() -> swept away
- *            ^                  |
- *            +--- next hop -----+  (a redirect: its body is dropped)
+ *   start -> added to curl -> header lines -> head() -> body()... -> done() -> freed
+ *              ^                   |
+ *              +---- redirect -----+  (its body is discarded)
  *
- * It may end early because the receiver has enough (done: DC_OK), because curl fails, because
- * nothing comes for too long, because a redirect is refused, or by dc_http_cancel() (no done()).
+ * A request ends early if the receiver stops it (done() gets DC_OK), curl fails, it stalls, a
+ * redirect is refused, or dc_http_cancel() is called (no done()).
  */
 #include <stdlib.h>
 #include <string.h>
@@ -16,11 +16,11 @@
 #include "net/request.h"
 
 /*
- * Where redirects have led, so that the next request goes there at once.
+ * The next functions cache a redirect's target, so that later requests go there directly.
  *
- * Redirectors choose another mirror for each request. Mirrors may differ in what they have and in how
- * they name a version, so a download stays with the one that has answered. What the redirects have
- * forgotten (credentials of another origin) is forgotten here too.
+ * A redirector may choose a different mirror for each request. Mirrors can differ in content
+ * and ETags, so a download sticks to the one that responded. If the redirect dropped the
+ * credentials, requests to the cached target omit them too.
  */
 
 void dc_http_leave_mirror(struct dc_http *http)
@@ -30,7 +30,7 @@ void dc_http_leave_mirror(struct dc_http *http)
     http->mirror = (struct http_mirror){0};
 }
 
-/* Without memory for it the next request asks the first url again. */
+/* If allocation fails, the next request simply uses the original URL. */
 void http_mirror_keep(struct dc_http_req *req)
 {
     int status = req->head.say.status;
@@ -71,7 +71,8 @@ int http_mirror_take(struct dc_http_req *req, struct dc_err *err)
 
 /* --- A request --- */
 
-enum { MAX_REDIRECT_BODY = 64 * 1024 }; /* beyond, dropping the connection is cheaper */
+/* Above this size, closing the connection is cheaper than draining a redirect's body. */
+enum { MAX_REDIRECT_BODY = 64 * 1024 };
 
 void http_free_request(struct dc_http_req *req)
 {
@@ -115,7 +116,10 @@ static bool is_redirect(const struct dc_http_req *req)
     return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
 }
 
-/* The handle is out of curl: point it at the next hop. http_sweep() adds it again. */
+/*
+ * Points the request, which is not in the multi handle, at the redirect target. http_sweep()
+ * adds it again.
+ */
 static int req_follow(struct dc_http_req *req, struct dc_err *err)
 {
     struct dc_url next = {0};
@@ -155,14 +159,17 @@ static int req_follow(struct dc_http_req *req, struct dc_err *err)
     return http_setup_url(req, err);
 }
 
-/* --- What curl tells --- */
+/* --- curl callbacks --- */
 
 static size_t on_header(char *line, size_t size, size_t n, void *arg)
 {
     struct dc_http_req *req = arg;
     bool was_complete = req->head.complete;
 
-    /* Only the empty line that ends a head is progress: header lines could trickle in for days. */
+    /*
+     * Only the end of the headers counts as progress. Otherwise a server could trickle header
+     * lines forever.
+     */
     if (size * n <= strlen("\r\n"))
         req->slow_looks = 0;
     if (req->dead || req->stopped)
@@ -230,8 +237,8 @@ static size_t on_send(char *to, size_t size, size_t n, void *arg)
 }
 
 /*
- * A connection for each stream: one that is not read stops its peer. Streams of one connection go on
- * being read for the others' sake, and each that waits may have 32 MiB in curl by then.
+ * Disables multiplexing so that pausing a stream stops its sender. On a shared connection, curl
+ * keeps reading for the other streams and may buffer 32 MiB for each paused one.
  */
 void http_separate_streams(struct dc_http *http)
 {
@@ -240,8 +247,8 @@ void http_separate_streams(struct dc_http *http)
 }
 
 /*
- * The server speaks nothing that it was offered, and says so by an alert or by hanging up: with
- * HTTP/2 beside it the request starts again.
+ * Restarts the request with HTTP/2 enabled if the server rejected HTTP/1.1, by a TLS alert or
+ * by disconnecting. Returns whether it restarts.
  */
 static bool offer_http2(struct dc_http_req *req, CURLcode rc)
 {
@@ -275,7 +282,8 @@ void http_transfer_ended(CURL *easy, CURLcode rc)
     long asked = 0;
 
     curl_easy_getinfo(easy, CURLINFO_PRIVATE, &req);
-    curl_easy_getinfo(easy, CURLINFO_REQUEST_SIZE, &asked); /* 0: never connected */
+    /* The request size is 0 if curl never connected. */
+    curl_easy_getinfo(easy, CURLINFO_REQUEST_SIZE, &asked);
     curl_multi_remove_handle(req->http->multi, easy);
     req->added = false;
     if (req->dead)
@@ -287,7 +295,7 @@ void http_transfer_ended(CURL *easy, CURLcode rc)
     if (req->looking) {
         if (http_proxy_looked(req, &err) != 0)
             http_end_request(req, &err);
-        return; /* taken up by the outermost http_leave() */
+        return; /* The outermost http_leave() restarts the request. */
     }
     if (http_misses_service(req, rc, asked > 0)) {
         req->detail[0] = '\0';
@@ -301,11 +309,11 @@ void http_transfer_ended(CURL *easy, CURLcode rc)
             http_end_request(req, &err);
         return;
     }
-    if (rc == CURLE_OK &&
-        !req->head.complete) /* for curl a head that breaks off is a whole one */
+    /* curl reports success even if the headers were cut off. */
+    if (rc == CURLE_OK && !req->head.complete)
         rc = CURLE_GOT_NOTHING;
     if (rc != CURLE_OK && offer_http2(req, rc))
-        return; /* taken up by the outermost http_leave() */
+        return; /* The outermost http_leave() restarts the request. */
     if (rc != CURLE_OK && !req->stopped && req->proxy)
         http_proxy_failed(req, rc, &err);
     if (rc != CURLE_OK && !req->stopped && err.kind == DC_OK && !http_limits_refused(req, &err))
@@ -319,7 +327,7 @@ void http_transfer_ended(CURL *easy, CURLcode rc)
     http_end_request(req, &err);
 }
 
-/* Give a request to curl; one that cannot be given is done. */
+/* Adds a request to the multi handle, or fails the request if that is not possible. */
 static void req_add(struct dc_http_req *req)
 {
     struct dc_err err = {0};
@@ -331,7 +339,8 @@ static void req_add(struct dc_http_req *req)
         return;
     }
     (void)dc_fail(&err, DC_NO_MEMORY, 0, "%s: %s", req->url.name, curl_multi_strerror(rc));
-    http_end_request(req, &err); /* may start others: they stand behind this one */
+    /* The callback may start requests, which are appended after this one. */
+    http_end_request(req, &err);
 }
 
 void http_sweep(struct dc_http *http)

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * net/http_trust.c - one store of CAs for all connections of a source.
+ * net/http_trust.c - shares one CA store between all connections of a source.
  *
- * libcurl parses the CAs again for each connection, which for the system's list takes 1.5 MiB and
- * some 50 ms. Its own cache serves only for a file, which a confined process cannot open.
+ * libcurl parses the CAs again for each connection, which takes 1.5 MiB and about 50 ms for the
+ * system bundle. Its own cache only works with a file, which a sandboxed process cannot open.
  *
- * A request that shares the store gives libcurl no CAs. A pool has only one such store, so libcurl
- * never lends a connection to a request that trusts other CAs.
+ * A request that uses the shared store passes no CAs to libcurl. Each pool has only one such
+ * store, so libcurl never reuses a connection for a request that trusts different CAs.
  */
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -53,12 +53,12 @@ static bool add_systems(X509_STORE *store)
     return added;
 }
 
-/* NULL: libcurl gets the CAs, and says what is wrong with them. */
+/* Returns NULL on failure. The CAs are then passed to libcurl, which reports the problem. */
 static X509_STORE *make_store(const struct dc_http *http)
 {
     X509_STORE *store = X509_STORE_new();
 
-    /* As in libcurl, an intermediate CA is a root if it is listed. */
+    /* Like libcurl, accept a listed intermediate CA as a trust anchor. */
     if (store && X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN) == 1 &&
         (http->trust.pem ? http_trust_add(store, http->trust.pem) : add_systems(store)) &&
         (!http->proxy_ca || http_trust_add(store, http->proxy_ca)))
@@ -91,7 +91,10 @@ bool http_trust_open(struct dc_http *http)
     return t->store;
 }
 
-/* libcurl does not tell a connection to a proxy from one to a server, and their CAs may differ. */
+/*
+ * The store is not shared if a proxy uses TLS. libcurl's callback does not distinguish proxy
+ * from server connections, and their CAs may differ.
+ */
 void http_trust_allow(struct dc_http *http)
 {
     if (!http->used && http_has_openssl() && !dc_proxy_has_tls(&http->proxies.http) &&

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/loop.c - the loop of a thread over epoll: watchers, timers, posted work, hooks. */
+/* net/loop.c - a per-thread epoll event loop with watchers, timers, posted work and hooks. */
 #include "net/loop.h"
 
 #include <assert.h>
@@ -16,37 +16,38 @@
 #include "decant/cleanup.h"
 
 enum {
-    BATCH = 64,     /* events taken from the kernel at once                        */
-    MAX_HOOKS = 16, /* one per room that batches; a number, not a limit on jobs    */
+    BATCH = 64, /* events taken from the kernel at once */
+    /* One hook per module that batches I/O, so this does not limit the number of jobs. */
+    MAX_HOOKS = 16,
 };
 
 /*
- * An event names its watcher by descriptor and number, not by address. A descriptor that is
- * closed while another process has a copy cannot be taken out of epoll, and goes on reporting:
- * libcurl closes sockets that are still connecting so, which a confined child has from its
- * parent.
+ * Events identify their watcher by descriptor and generation, not by pointer, so that stale
+ * events can be ignored. A descriptor that is closed while another process has a duplicate
+ * cannot be removed from epoll and keeps reporting. This happens when libcurl closes a
+ * connecting socket that a sandboxed child got from its parent.
  */
 struct loop_slot {
-    struct dc_loop_fd *watcher; /* NULL: none */
-    uint32_t number;            /* counts the watchers that this descriptor has had */
+    struct dc_loop_fd *watcher; /* NULL if the descriptor is not watched. */
+    uint32_t number; /* Generation: incremented for each new watcher of this descriptor. */
 };
 
 struct dc_loop {
     int epfd;
-    struct dc_loop_fd wake; /* eventfd: posted work, or stop */
+    struct dc_loop_fd wake; /* An eventfd that signals posted work or a stop request. */
     atomic_int stop;
-    _Atomic uint64_t awake_ns; /* when the last wait ended; 0: it lasts */
+    _Atomic uint64_t awake_ns; /* When the last wait ended, or 0 while waiting. */
 
     struct dc_loop_timer *first, *last; /* earliest first */
     struct dc_loop_hook *hooks[MAX_HOOKS];
     unsigned n_hooks;
 
-    struct loop_slot *slots; /* by descriptor */
+    struct loop_slot *slots; /* Indexed by descriptor. */
     size_t n_slots;
     struct epoll_event batch[BATCH]; /* the events being handled */
     int batch_at, batch_n;
 
-    pthread_mutex_t lock; /* the work list only; never held while work runs */
+    pthread_mutex_t lock; /* Protects only the work list. Never held while work runs. */
     struct dc_loop_work *work_first, *work_last;
 };
 
@@ -58,7 +59,7 @@ static void loop_wake(struct dc_loop *loop)
     (void)n; /* fails only when the counter is full, and then the loop is awake anyway */
 }
 
-/* Take the whole list first: work that posts work is not run in the same turn. */
+/* Detaches the whole list first, so that newly posted work waits for the next iteration. */
 static void loop_run_work(struct dc_loop_fd *w, uint32_t events)
 {
     struct dc_loop *loop = dc_container_of(w, struct dc_loop, wake);
@@ -66,7 +67,7 @@ static void loop_run_work(struct dc_loop_fd *w, uint32_t events)
     ssize_t n = read(w->fd, &count, sizeof count);
 
     (void)events;
-    (void)n; /* EAGAIN: somebody has drained it; the list decides */
+    (void)n; /* EAGAIN is harmless, because the list is checked anyway. */
     pthread_mutex_lock(&loop->lock);
     struct dc_loop_work *work = loop->work_first;
     loop->work_first = loop->work_last = NULL;
@@ -145,7 +146,7 @@ int dc_loop_run(struct dc_loop *loop, struct dc_err *err)
     return 0;
 }
 
-/* How long the kernel may let us sleep, in ms; -1: for ever. Rounded up, or we would spin. */
+/* Returns the epoll timeout in ms, or -1 for none. Rounds up to avoid spinning. */
 static int loop_timeout(const struct dc_loop *loop, int max_wait_ms)
 {
     if (!loop->first)
@@ -162,7 +163,8 @@ static int loop_timeout(const struct dc_loop *loop, int max_wait_ms)
 
 static void loop_fire_timers(struct dc_loop *loop)
 {
-    uint64_t now = dc_clock_ns(); /* once: timers armed meanwhile wait for the next turn */
+    /* Read the clock once, so that timers armed by callbacks wait for the next iteration. */
+    uint64_t now = dc_clock_ns();
 
     while (loop->first && loop->first->at_ns <= now) {
         struct dc_loop_timer *t = loop->first;
@@ -251,13 +253,16 @@ void dc_loop_fd_remove(struct dc_loop *loop, struct dc_loop_fd *w)
     if (!w->added)
         return;
     w->added = false;
-    /* Its owner may have closed the descriptor, and another watcher may have that number. */
+    /*
+     * Search by watcher, because the descriptor may have been closed and reused by another one.
+     */
     for (size_t fd = (size_t)DC_MAX(w->fd, 0); fd < loop->n_slots; fd++) {
         if (loop->slots[fd].watcher != w)
             continue;
         /*
-         * If another thread has reused the number, it is not in our set and the call fails.
-         * The thread sanitizer would report that as a race in epoll_ctl().
+         * If another thread has reused the descriptor, it is not in this epoll set and the call
+         * fails harmlessly. Use syscall() because ThreadSanitizer would report a race in
+         * epoll_ctl().
          */
         (void)syscall(SYS_epoll_ctl, loop->epfd, EPOLL_CTL_DEL, (int)fd, NULL);
         loop->slots[fd].watcher = NULL;
@@ -267,7 +272,8 @@ void dc_loop_fd_remove(struct dc_loop *loop, struct dc_loop_fd *w)
 
 int dc_loop_close_fd(struct dc_loop *loop, int fd)
 {
-    (void)epoll_ctl(loop->epfd, EPOLL_CTL_DEL, fd, NULL); /* it may have no watcher */
+    /* Fails harmlessly if fd is not watched. */
+    (void)epoll_ctl(loop->epfd, EPOLL_CTL_DEL, fd, NULL);
     return close(fd);
 }
 
@@ -276,7 +282,10 @@ void dc_loop_timer_arm(struct dc_loop *loop, struct dc_loop_timer *t, uint64_t d
     dc_loop_timer_disarm(loop, t);
     t->at_ns = dc_clock_ns() + delay_ms * DC_NS_PER_MS;
 
-    /* From the end: most timers are later than those that wait; equal ones keep their order. */
+    /*
+     * Search from the end, since a new timer usually expires last. Equal timers keep their
+     * order.
+     */
     struct dc_loop_timer *before = loop->last;
     while (before && before->at_ns > t->at_ns)
         before = before->prev;

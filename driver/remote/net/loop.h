@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * net/loop.h - one thread, one loop, one wait: what our own rooms hang on a dc_loop besides
- * posted work: file descriptors, timers and a before-sleep hook, over epoll.
+ * net/loop.h - internal API of the single-threaded epoll loop: file descriptors, timers and
+ * before-sleep hooks.
  */
 #pragma once
 #include <stdbool.h>
@@ -10,7 +10,7 @@
 #include "decant/err.h"
 #include "decant/loop.h"
 
-/* --- File descriptors. The struct is the caller's and stays put while it is added. --- */
+/* --- File descriptors. The caller owns the struct, which must not move while added. --- */
 
 struct dc_loop_fd {
     void (*ready)(struct dc_loop_fd *w, uint32_t events); /* EPOLLIN | EPOLLOUT | ... */
@@ -22,34 +22,45 @@ struct dc_loop_fd {
 int dc_loop_fd_add(struct dc_loop *loop, struct dc_loop_fd *w, struct dc_err *err);
 int dc_loop_fd_change(struct dc_loop *loop, struct dc_loop_fd *w, uint32_t events,
                       struct dc_err *err);
-/* Before the fd is closed. Safe inside any callback, also for other watchers. */
+/*
+ * Call this before closing the descriptor. Safe in any callback, including another watcher's.
+ */
 void dc_loop_fd_remove(struct dc_loop *loop, struct dc_loop_fd *w);
-/* close() for a library that may remove the watcher only afterwards. While another process has a copy of fd, epoll goes on reporting it. */
+/*
+ * Removes fd from epoll and closes it, for libraries that remove their watcher only after
+ * closing. Otherwise epoll would keep reporting fd while another process has a duplicate.
+ */
 int dc_loop_close_fd(struct dc_loop *loop, int fd);
 
-/* --- Timers: one shot, monotonic. The struct is the caller's and stays put while armed. --- */
+/* --- One-shot timers. The caller owns the struct, which must not move while armed. --- */
 
 struct dc_loop_timer {
     void (*fire)(struct dc_loop_timer *t);
-    uint64_t at_ns;                    /* dc_clock_ns() time; kept by the loop */
-    struct dc_loop_timer *next, *prev; /* the loop's                           */
+    uint64_t at_ns;                    /* Expiry in dc_clock_ns() time. Set by the loop. */
+    struct dc_loop_timer *next, *prev; /* Private to the loop. */
     bool armed;
 };
 
-/* Fire after delay_ms; arming again moves it. */
+/* Arms the timer to fire after delay_ms, rescheduling it if it is already armed. */
 void dc_loop_timer_arm(struct dc_loop *loop, struct dc_loop_timer *t, uint64_t delay_ms);
 void dc_loop_timer_disarm(struct dc_loop *loop, struct dc_loop_timer *t);
 
-/* --- Work: dc_loop_post() of decant/loop.h, and --- */
+/* --- Hooks --- */
 
-/* Run each time before the loop sleeps: where submissions are batched. At most 16 hooks. */
+/*
+ * A hook that runs each time before the loop sleeps, to submit batched I/O. A loop has at most
+ * 16.
+ */
 struct dc_loop_hook {
     void (*before_sleep)(struct dc_loop_hook *h);
 };
 int dc_loop_hook_add(struct dc_loop *loop, struct dc_loop_hook *h, struct dc_err *err);
 void dc_loop_hook_remove(struct dc_loop *loop, struct dc_loop_hook *h);
 
-/* --- For others, on any thread --- */
+/* --- Callable from any thread --- */
 
-/* How long what runs in the loop has kept it from waiting for more; 0: it waits. */
+/*
+ * Returns how long the loop has been running callbacks since it last waited, or 0 if it is
+ * waiting.
+ */
 uint64_t dc_loop_busy_ms(const struct dc_loop *loop);

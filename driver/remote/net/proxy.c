@@ -13,11 +13,11 @@
 #include "decant/cleanup.h"
 #include "net/address.h"
 
-#define HOST_MAX 256 /* a name of DNS has 253 */
+#define HOST_MAX 256 /* DNS names have at most 253 characters. */
 
 /* --- Reading --- */
 
-/* An empty variable is none, as to curl. */
+/* Like curl, treat an empty variable as unset. */
 static const char *get_variable(const char *small, const char *capitals)
 {
     const char *value = getenv(small);
@@ -27,7 +27,7 @@ static const char *get_variable(const char *small, const char *capitals)
     return value && value[0] ? value : NULL;
 }
 
-/* What curl can use as CURLOPT_PROXY. */
+/* Returns whether CURLOPT_PROXY supports the scheme. */
 static bool scheme_is_known(const char *scheme)
 {
     static const char *const known[] = {"http",    "https",  "socks4",
@@ -63,7 +63,7 @@ static int proxy_parse(const char *name, const char *where, const char *value,
         return dc_fail(err, DC_NO_MEMORY, 0, "proxy");
     }
     for (size_t n = strlen(text); n > 0 && strchr(" \t\r\n", text[n - 1]); n--)
-        text[n - 1] = '\0'; /* as people paste it, and Secrets hold it */
+        text[n - 1] = '\0'; /* Pasted values and Secrets often end with whitespace. */
     if (curl_url_set(u, CURLUPART_URL, text, CURLU_NON_SUPPORT_SCHEME) == CURLUE_OK) {
         scheme = get_url_part(u, CURLUPART_SCHEME, 0);
         host = get_url_part(u, CURLUPART_HOST, 0);
@@ -96,7 +96,7 @@ int dc_proxies_read(struct dc_proxies *ret, struct dc_err *err)
 {
     DC_AUTO(dc_proxies_done) struct dc_proxies p = {0};
     const char *except = get_variable("no_proxy", "NO_PROXY");
-    /* To a CGI program HTTP_PROXY is the client's header "Proxy" (CVE-2016-5385). */
+    /* In a CGI program, HTTP_PROXY comes from the client's "Proxy" header (CVE-2016-5385). */
     const char *capitals = getenv("REQUEST_METHOD") ? NULL : "HTTP_PROXY";
 
     if (proxy_read("http_proxy", capitals, &p.http, err) != 0 ||
@@ -160,9 +160,9 @@ void dc_proxies_done(struct dc_proxies *p)
 /* --- no_proxy --- */
 
 struct place {
-    char host[HOST_MAX]; /* lower case, without brackets and the last dot */
+    char host[HOST_MAX]; /* Lower case, without brackets or a trailing dot. */
     const char *port;
-    struct sockaddr_storage address; /* ss_family 0: host is a name */
+    struct sockaddr_storage address; /* ss_family is 0 unless the host is a literal address. */
 };
 
 static void trim_dot(char *name)
@@ -173,7 +173,9 @@ static void trim_dot(char *name)
         name[n - 1] = '\0';
 }
 
-/* An origin is "https://host:443" or "https://[::1]:443". */
+/*
+ * Extracts the host and port from an origin such as "https://host:443" or "https://[::1]:443".
+ */
 static bool place_of(const struct dc_url *url, struct place *ret)
 {
     const char *host = strstr(url->origin, "://") + 3, *colon = strrchr(host, ':');
@@ -222,7 +224,7 @@ static bool name_has(const char *name, const struct place *at)
     return n == len || at->host[len - n - 1] == '.';
 }
 
-/* One entry of no_proxy; it is written to. */
+/* Returns whether one no_proxy entry matches. Modifies the entry. */
 static bool entry_has(char *entry, const struct place *at)
 {
     char *colon = strrchr(entry, ':'), *bracket = strrchr(entry, ']');

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/service_name.c - tells the short name of a Service from other hosts. */
+/* net/service_name.c - recognises and expands short Service names. */
 #include "net/service_name.h"
 
 #include <stdio.h>

@@ -1,16 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/service_name.h - a host without dots is first a Service of the user's namespace. Pure. */
+/*
+ * net/service_name.h - expands a host name without dots to a Service in the user's namespace,
+ * which is tried first.
+ */
 #pragma once
 #include <stdbool.h>
 
 #define DC_LABEL_LENGTH      63 /* RFC 1035 section 2.3.4 */
 #define DC_SERVICE_NAME_SIZE (DC_LABEL_LENGTH + DC_LABEL_LENGTH + sizeof "..svc")
 
-/* host may go on with a port or a path, here and below. */
+/*
+ * Returns whether host is a single DNS label other than localhost. A port or path may follow
+ * it.
+ */
 bool dc_host_is_short(const char *host);
 
 /*
- * "HOST.NS.svc", which the search list of every pod completes with the cluster's domain. False:
- * the host is not short, or ns is NULL or "".
+ * Writes "HOST.NS.svc", which a pod's DNS search list completes with the cluster domain. A port
+ * or path after host is ignored. Returns false if host is not a single label, or ns is NULL or
+ * empty.
  */
 bool dc_service_name(const char *host, const char *ns, char ret[DC_SERVICE_NAME_SIZE]);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/temporary_login.c - a login that is replaced while a transfer uses it. */
+/* net/temporary_login.c - credentials that can be renewed during a transfer. */
 #include "net/temporary_login.h"
 
 #include <pthread.h>
@@ -10,10 +10,11 @@
 #include "base/text/secret_text.h"
 #include "base/time/clock.h"
 
-enum { SPARE_S = 120 }; /* for clocks that differ */
+enum { SPARE_S = 120 }; /* Allowance for clock skew. */
 
 struct dc_temporary_login {
-    pthread_mutex_t lock; /* of all below; no other is taken under it */
+    /* Protects the fields below. No other lock is taken while it is held. */
+    pthread_mutex_t lock;
     struct dc_login login;
     unsigned version;
     bool closed;

@@ -34,7 +34,7 @@ static int trust_pem(SSL_CTX *ctx, const char *pem, struct dc_err *err)
     for (X509 *x; b && (x = PEM_read_bio_X509(b, NULL, NULL, NULL)) != NULL; X509_free(x))
         n += X509_STORE_add_cert(store, x) == 1;
     BIO_free(b);
-    ERR_clear_error(); /* the end of the text is one */
+    ERR_clear_error(); /* Reaching the end of the PEM text queues an error. */
     return n > 0
                ? 0
                : dc_fail(err, DC_BAD_INPUT, 0, "the authorities to trust hold no certificate");
@@ -47,7 +47,7 @@ static int trust_system(SSL_CTX *ctx, struct dc_err *err)
 
         (void)SSL_CTX_set_default_verify_paths(ctx);
         if (found != usual && SSL_CTX_load_verify_file(ctx, found) != 1)
-            ERR_clear_error(); /* the handshake says that the server's CA is unknown */
+            ERR_clear_error(); /* The handshake will report that the server's CA is unknown. */
         return 0;
     }
     const char *pem = dc_broker()->get_authorities(false);

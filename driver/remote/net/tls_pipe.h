@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/tls_pipe.h - TLS for a library that has none that we trust: between a socket and a plain descriptor. */
+/*
+ * net/tls_pipe.h - relays between a TLS socket and a plaintext descriptor, for libraries whose
+ * own TLS support is not trusted.
+ */
 #pragma once
 #include <stdbool.h>
 
@@ -8,14 +11,20 @@
 struct dc_tls_pipe;
 
 struct dc_tls_trust {
-    const char *host;   /* whom the certificate has to name: a name or an address */
-    const char *ca_pem; /* authorities; NULL: the system's                       */
-    bool insecure;      /* believe everybody                                     */
+    const char *host;   /* The host name or address that the certificate must match. */
+    const char *ca_pem; /* Trusted CAs, or NULL for the system CAs. */
+    bool insecure;      /* Skip certificate verification. */
 };
 
-/* The handshake, on a connected socket that blocks; for a thread of its own. fd stays the caller's. */
+/*
+ * Performs the handshake on a connected, blocking socket, so call it from a dedicated thread.
+ * The caller keeps ownership of fd.
+ */
 int dc_tls_pipe_open(int fd, const struct dc_tls_trust *trust, struct dc_tls_pipe **ret,
                      struct dc_err *err);
-/* Copy both ways until either end is closed, or breaks. plain blocks, too. */
+/*
+ * Relays data in both directions until either side closes or fails. `plain` must be a blocking
+ * socket.
+ */
 void dc_tls_pipe_run(struct dc_tls_pipe *p, int plain);
 void dc_tls_pipe_close(struct dc_tls_pipe *p); /* NULL is allowed */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/url.c - URLs over curl's URL API. */
+/* net/url.c - URL handling based on curl's URL API. */
 #include "net/url.h"
 
 #include <ctype.h>
@@ -32,7 +32,10 @@ void dc_url_done(struct dc_url *url)
     *url = (struct dc_url){0};
 }
 
-/* One part as memory of ours; NULL when the URL has none. -1: out of memory. */
+/*
+ * Sets *ret to a malloc'ed copy of a URL part, or to NULL if it is absent. Returns -1 if out of
+ * memory.
+ */
 static int url_part(CURLU *u, CURLUPart part, unsigned flags, char **ret)
 {
     autocurlstr char *text = NULL;
@@ -47,7 +50,7 @@ static int url_part(CURLU *u, CURLUPart part, unsigned flags, char **ret)
     return *ret ? 0 : -1;
 }
 
-/* Take user and password out of u, decoded: they travel apart, and never into a text. */
+/* Moves the decoded user and password out of the URL, so that they never appear in messages. */
 static int url_take_user(CURLU *u, struct dc_url *url)
 {
     if (url_part(u, CURLUPART_USER, CURLU_URLDECODE, &url->user) != 0 ||
@@ -88,8 +91,8 @@ static int url_describe(CURLU *u, struct dc_url *url, struct dc_err *err)
 }
 
 /*
- * Blanks and line breaks around a url are never a part of it, and a blank inside is written %20 (RFC 3986,
- * appendix C and section 2.1), as browsers do it for what is typed and for redirects.
+ * Trims surrounding whitespace and encodes inner spaces as %20, as browsers do for typed URLs
+ * and redirects (RFC 3986, appendix C and section 2.1).
  */
 static int url_clean(const char *text, char **ret, struct dc_err *err)
 {
@@ -100,7 +103,7 @@ static int url_clean(const char *text, char **ret, struct dc_err *err)
     text += strspn(text, around);
     for (len = strlen(text); len > 0 && strchr(around, text[len - 1]); len--)
         ;
-    /* No url begins with a quote. */
+    /* Strip enclosing quotes, since no URL starts with one. */
     if (len > 1 && strchr("\"'", text[0]) && text[len - 1] == text[0]) {
         text++;
         len -= 2;
@@ -168,7 +171,7 @@ int dc_url_follow(const struct dc_url *base, const char *location, struct dc_url
     if (url_describe(u, &url, err) != 0)
         return dc_wrap(err, "redirect from %s", base->name);
 
-    /* What a server puts into its Location is not a credential of the user's. */
+    /* Ignore credentials that a server puts into its Location header. */
     dc_free_at(&url.user);
     dc_free_at(&url.password);
     url.user = url.password = NULL;

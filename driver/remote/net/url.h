@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/url.h - the parts of a URL that decide whom a request may tell what. */
+/*
+ * net/url.h - parses http(s) URLs into their origin, credentials and a name that is safe to
+ * display.
+ */
 #pragma once
 #include <stdbool.h>
 
@@ -8,19 +11,26 @@
 #define DC_URL_NAME 128
 
 struct dc_url {
-    char *text;             /* malloc'ed; without user information and fragment       */
-    char *user, *password;  /* malloc'ed, decoded, taken out of the text; NULL: none   */
-    char *origin;           /* malloc'ed: "https://host:443", lower case               */
-    char name[DC_URL_NAME]; /* "host/path" for people: no query, no user; cut when long */
+    char *text;            /* malloc'ed; without user information and fragment */
+    char *user, *password; /* Decoded credentials removed from the URL. Owned, or NULL. */
+    char *origin;          /* malloc'ed: "https://host:443", lower case */
+    /* "host/path" for messages, without query or credentials. Possibly truncated. */
+    char name[DC_URL_NAME];
     bool https;
 };
 
-/* http and https with a host only; anything else is DC_BAD_INPUT. *ret ends in dc_url_done(). */
+/*
+ * Parses an http or https URL with a host. Anything else fails with DC_BAD_INPUT. Free *ret
+ * with dc_url_done().
+ */
 int dc_url_parse(const char *text, struct dc_url *ret, struct dc_err *err);
-/* Where `location` (absolute or relative) leads from `base`. User information is dropped. */
+/* Resolves `location`, which may be relative, against `base`. Credentials in it are dropped. */
 int dc_url_follow(const struct dc_url *base, const char *location, struct dc_url *ret,
                   struct dc_err *err);
-/* With each %XX as the byte that it stands for, malloc'ed; NULL: out of memory, or %00. */
+/*
+ * Percent-decodes text. Returns a malloc'ed string, or NULL if out of memory or text contains
+ * %00.
+ */
 char *dc_url_unescape(const char *text);
 bool dc_url_same_origin(const struct dc_url *a, const struct dc_url *b);
-void dc_url_done(struct dc_url *url); /* a zeroed one is allowed */
+void dc_url_done(struct dc_url *url); /* Accepts a zeroed struct. */

@@ -16,8 +16,8 @@ static void wakeup_heard(struct dc_loop_fd *w, uint32_t events)
     ssize_t n = read(w->fd, &count, sizeof count);
 
     (void)events;
-    (void)n;                     /* one read takes all signals */
-    b->waker.wake(b->waker.arg); /* last: it may close the wakeup */
+    (void)n;                     /* One read consumes all pending signals. */
+    b->waker.wake(b->waker.arg); /* This comes last because it may close the wakeup. */
 }
 
 int dc_wakeup_open(struct dc_wakeup *b, struct dc_loop *loop, struct dc_waker waker,

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/width.c - trials of more connections, and the pauses between them. */
+/* net/width.c - periodically tests whether more connections increase throughput. */
 #include "net/width.h"
 
 #include "base/num.h"
 
 enum {
-    FIRST_PARTS = 8, /* connections that are tried in place of a stream */
-    DOUBTS = 2,      /* looks without a gain that end a trial: one may be slow by chance */
+    FIRST_PARTS = 8, /* Connections to try first in place of a single stream. */
+    /* Samples without a gain that end a trial. A single sample may be slow by chance. */
+    DOUBTS = 2,
     PAUSE_MS = 15000,
-    DOUBLINGS_MAX = 6, /* of the pause, to a quarter of an hour */
+    DOUBLINGS_MAX = 6, /* Caps the pause at 16 minutes. */
 };
-#define STREAM_FAST (400 * DC_MIB) /* a connection that brings so much is not throttled */
+#define STREAM_FAST (400 * DC_MIB) /* A connection this fast is not being throttled. */
 #define STREAM_SLOW (64 * DC_KIB)  /* below this rate, a trial would take minutes */
 
 unsigned dc_width_most(unsigned asked)
@@ -55,7 +56,10 @@ static void judge_trial(struct dc_width *w, const struct dc_width_look *look, un
         w->pauses = 0;
         settle(w, w->connections, look->now_ms);
     } else if (w->parts >= w->connections && ++w->doubts >= DOUBTS) {
-        /* Not earlier: new connections bring nothing until they have shaken hands. */
+        /*
+         * Give up only after as many parts as connections, since new connections deliver
+         * nothing during their handshake.
+         */
         settle(w, beats_stream ? w->before : 1, look->now_ms);
     }
 }

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * net/width.h - how many connections a transfer should have. Pure: its owner measures.
+ * net/width.h - tunes the number of parallel connections of a transfer. The caller supplies the
+ * measurements.
  *
- * Stores and registries limit each connection, so the number is doubled for as long as that
- * brings more bytes, and halved when the server refuses. Networks change, so more connections are
- * tried again after a pause.
+ * Stores and registries throttle each connection, so the count is doubled while throughput
+ * improves, and halved when the server rejects a request. Networks change, so more connections
+ * are tried again after a pause.
  *
- * A width of 1 is one stream. Parts cost a round trip each, so a few connections may bring less
- * than the stream: a step is compared with the step before it, and only the last with the stream.
+ * One connection means a single continuous stream. Ranged parts cost a round trip each, so a
+ * few connections can be slower than the stream. Each step is therefore compared with the
+ * previous one, and only the final result with the stream.
  */
 #pragma once
 #include <stdbool.h>
@@ -15,29 +17,34 @@
 
 #define DC_WIDTH_MOST 32u
 
-/* Begins as zeros, but for `connections`. Rates are in bytes a second. */
+/* Tuning state. Set `connections` and zero the rest. Rates are in bytes per second. */
 struct dc_width {
     unsigned connections;
     bool is_trial;
-    unsigned before;      /* connections that the trial is compared with */
-    uint64_t rate_before; /* of those connections */
-    uint64_t stream_rate; /* 0: it has never been one stream */
-    unsigned parts;       /* that have ended during the trial */
-    unsigned doubts;      /* looks of the trial that found no gain */
+    unsigned before;      /* Connection count before the current trial. */
+    uint64_t rate_before; /* Throughput before the current trial. */
+    uint64_t stream_rate; /* Throughput of a single stream, or 0 if never measured. */
+    unsigned parts;       /* Parts completed during the trial. */
+    unsigned doubts;      /* Samples in this trial that showed no gain. */
     uint64_t next_ms;     /* no trial begins before this time */
-    unsigned pauses;      /* in a row; each is twice as long as the last */
+    unsigned pauses; /* Consecutive pauses between trials. Each is twice as long as the last. */
 };
 
-/* What has happened since the last look. */
+/* A throughput sample, covering the time since the previous one. */
 struct dc_width_look {
     uint64_t now_ms, rate;
-    unsigned parts;    /* that have ended */
-    bool is_held_back; /* by a disk, a processor or a limit of the rate, not by the network */
+    unsigned parts; /* Parts completed. */
+    /* The bottleneck is the disk, the CPU or a rate limit, not the network. */
+    bool is_held_back;
 };
 
-/* Connections that are allowed, of those that a user has asked for; 0: the user has not. */
+/*
+ * Returns the connection limit, given the number that the user requested (0 for the default).
+ */
 unsigned dc_width_most(unsigned asked);
-/* most: connections that are allowed at the moment, at least 1. */
+/* Updates w->connections from a sample. `most` is the current limit, at least 1. */
 void dc_width_judge(struct dc_width *w, const struct dc_width_look *look, unsigned most);
-/* The server has refused a part, which may mean "too many connections". */
+/*
+ * Halves the connection count after a rejected request, which may mean "too many connections".
+ */
 void dc_width_shrink(struct dc_width *w, uint64_t now_ms);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* registry/client.c - requests one after the other, each tried again while that can help. */
+/*
+ * registry/client.c - sends requests to a registry one at a time, with retries and
+ * authentication.
+ */
 #include "registry/client.h"
 
 #include <assert.h>
@@ -20,8 +23,11 @@
 enum {
     MAX_REDIRECTS = 10,
     STALL_S = 30,
-    RENEW_AGAIN_S = 10, /* after a renewal that has failed */
-    /* For a blob: another download's token, a new one, and one for the origin of a redirect. */
+    RENEW_AGAIN_S = 10, /* Delay before retrying a failed token renewal. */
+    /*
+     * A blob may need three: another download's token, a fresh token, and a token for a
+     * redirect target.
+     */
     MAX_RENEWALS = 3,
     REPORT_WAIT_MS = 1000,
 };
@@ -35,30 +41,32 @@ struct dc_registry_client {
 
     struct dc_call call;
     enum asked asked;
-    const char *plain[2], *secret[2]; /* its headers */
+    const char *plain[2], *secret[2]; /* The call's Accept and Authorization header lists. */
     struct dc_loop_timer renew;
 
-    bool wanted, manifest;       /* a document, and which kind */
-    char version[DC_OCI_DIGEST]; /* its tag or digest */
-    char *url;                   /* of it */
-    char digest[DC_OCI_DIGEST];  /* that it must have; "": any */
-    bool logged_in;              /* since it was asked for first */
-    bool basic;                  /* user and password go with each request */
-    char *token_url, *header;    /* "Authorization: Bearer ..." */
+    /* Whether a document is pending, and whether it is a manifest rather than a config. */
+    bool wanted, manifest;
+    char version[DC_OCI_DIGEST]; /* Tag or digest of the pending document. */
+    char *url;                   /* URL of the pending document. */
+    char digest[DC_OCI_DIGEST];  /* The expected digest, or "" to accept any. */
+    bool logged_in; /* A challenge has already been handled for the pending document. */
+    bool basic;     /* Use basic authentication on every request. */
+    /* The token endpoint, and the "Authorization: Bearer ..." line. */
+    char *token_url, *header;
 
     struct {
-        char *url; /* that has sent the last challenge */
+        char *url; /* The URL that sent the last challenge. */
         char *token_url;
-        bool logged_in; /* for the current document */
+        bool logged_in; /* A challenge has already been handled for the pending document. */
     } foreign;
 
-    unsigned generation;          /* counts the changes of credentials */
-    struct dc_blob_auth *waiting; /* the downloads that wait for the call to bring a token */
+    unsigned generation;          /* Incremented whenever the credentials change. */
+    struct dc_blob_auth *waiting; /* Downloads that are waiting for a token. */
 
-    bool anonymous; /* the token service has refused the login */
+    bool anonymous; /* The token service rejected the credentials, so omit them. */
     bool may_be_plain;
-    bool undecided; /* whether it speaks TLS */
-    int tls_status; /* while undecided, and plain HTTP is asked: what TLS has brought */
+    bool undecided; /* It is not yet known whether the registry speaks TLS. */
+    int tls_status; /* Status of the TLS attempt, saved while plain HTTP is tried. */
     struct dc_err tls_err;
 };
 
@@ -90,7 +98,7 @@ static void renew_token(struct dc_loop_timer *t)
         dc_loop_timer_arm(c->server.loop, t, RENEW_AGAIN_S * 1000);
 }
 
-/* --- What an answer means --- */
+/* --- Handling responses --- */
 
 static int fail_foreign_denial(const char *image, const char *url, int status,
                                struct dc_err *err)
@@ -164,7 +172,10 @@ static int check_digest(const struct dc_registry_client *c, char ret[DC_DIGEST_T
         image_name(c, image), ret, wanted);
 }
 
-/* Both say what the document is, and somebody who reads it by the other one reads it wrong. */
+/*
+ * Rejects a manifest whose mediaType contradicts its Content-Type, since clients could
+ * interpret it differently.
+ */
 static int check_type(const struct dc_registry_client *c, const json_t *document,
                       struct dc_err *err)
 {
@@ -201,7 +212,7 @@ static int take_token(struct dc_registry_client *c, struct dc_err *err)
 
     if (dc_json_parse(dc_call_text(&c->call), c->call.text.len, &answer, err) != 0 ||
         dc_token_parse(answer, &header, &seconds, err) != 0) {
-        err->kind = DC_REMOTE; /* worth another try */
+        err->kind = DC_REMOTE; /* Make the error retryable. */
         return -1;
     }
     explicit_bzero(c->call.text.data, c->call.text.len);
@@ -214,7 +225,10 @@ static int take_token(struct dc_registry_client *c, struct dc_err *err)
     return 0;
 }
 
-/* foreign_url: that has sent the challenge; NULL: the registry itself has. */
+/*
+ * Requests a token for a challenge. foreign_url is the URL that sent the challenge, or NULL if
+ * the registry did.
+ */
 static int request_token(struct dc_registry_client *c, const struct dc_challenge *challenge,
                          const char *foreign_url, struct dc_err *err)
 {
@@ -252,7 +266,7 @@ static int log_in(struct dc_registry_client *c, struct dc_err *err)
     return start_call(c, ASKED_DOCUMENT, err);
 }
 
-/* --- With TLS or without --- */
+/* --- Falling back from TLS to plain HTTP --- */
 
 static bool is_from_registry(const struct dc_call *call)
 {
@@ -260,7 +274,10 @@ static bool is_from_registry(const struct dc_call *call)
            strstr(dc_call_text(call), "\"errors\"");
 }
 
-/* A try has failed with *err, and nothing has shown that a registry is there. True: ask again, without TLS. */
+/*
+ * Called when an attempt failed with no sign of a registry. Returns true to retry without TLS.
+ * If both schemes have failed, leaves the more useful error in *err.
+ */
 static bool try_other_scheme(struct dc_registry_client *c, struct dc_err *err)
 {
     bool *plain = &c->access.image->plain_http;
@@ -269,7 +286,7 @@ static bool try_other_scheme(struct dc_registry_client *c, struct dc_err *err)
     if (*plain) {
         c->tls_err = *err;
         c->tls_status = c->call.status;
-    } else if (c->tls_status != 0 || c->call.status == 400) { /* 400: the port wants TLS */
+    } else if (c->tls_status != 0 || c->call.status == 400) { /* 400 suggests a TLS port. */
         *err = c->tls_err;
         c->call.status = c->tls_status;
     }
@@ -337,7 +354,10 @@ static int check_answer(struct dc_call *call, struct dc_err *err)
     return c->asked == ASKED_DOCUMENT ? 0 : take_token(c, err);
 }
 
-/* The token is there, or a call has failed. -1: no further call follows. */
+/*
+ * Starts the next call after a token has arrived or a call has failed. Returns -1 if there is
+ * no next call, with the last call's result in *err.
+ */
 static int go_on(struct dc_registry_client *c, struct dc_err *err)
 {
     const struct dc_call *call = &c->call;
@@ -350,7 +370,7 @@ static int go_on(struct dc_registry_client *c, struct dc_err *err)
         *logged_in = true;
         return log_in(c, err);
     }
-    /* A stored login that has expired does not stand in the way of a public image. */
+    /* Retry anonymously, so that expired credentials do not block access to a public image. */
     if (call->err.kind == DC_DENIED && call->status != 0 && c->asked == ASKED_TOKEN &&
         c->access.user && !c->anonymous) {
         c->anonymous = true;
@@ -363,7 +383,10 @@ static int go_on(struct dc_registry_client *c, struct dc_err *err)
     return -1;
 }
 
-/* Each gets its own turn of the loop, as its callback may free the client. */
+/*
+ * Notifies each waiting download through its own timer, because its callback may free the
+ * client.
+ */
 static void wake_downloads(struct dc_registry_client *c, const struct dc_err *err)
 {
     for (struct dc_blob_auth *a = dc_steal(c->waiting); a; a = a->next) {
@@ -392,7 +415,8 @@ static void on_call_done(struct dc_call *call)
 
     if (c->asked == ASKED_RENEWAL && is_ok)
         return;
-    if (c->asked == ASKED_RENEWAL) /* the token at hand may do until the next try */
+    /* The current token may stay valid until the next attempt. */
+    if (c->asked == ASKED_RENEWAL)
         dc_loop_timer_arm(c->server.loop, &c->renew, RENEW_AGAIN_S * 1000);
     else if (c->asked == ASKED_DOCUMENT && is_ok)
         take_document(c);
@@ -402,7 +426,8 @@ static void on_call_done(struct dc_call *call)
 
 static int start_call(struct dc_registry_client *c, enum asked what, struct dc_err *err)
 {
-    if (c->asked == ASKED_RENEWAL && !c->call.over) /* it is cancelled, and repeated later */
+    /* This cancels a running token renewal, so reschedule it. */
+    if (c->asked == ASKED_RENEWAL && !c->call.over)
         dc_loop_timer_arm(c->server.loop, &c->renew, RENEW_AGAIN_S * 1000);
     dc_call_end(&c->call);
     c->asked = what;
@@ -415,7 +440,7 @@ static int start_call(struct dc_registry_client *c, enum asked what, struct dc_e
     return -1;
 }
 
-/* --- For users --- */
+/* --- Public functions --- */
 
 void dc_registry_advise_plain(struct dc_err *err)
 {
@@ -531,10 +556,13 @@ void dc_blob_auth_take_head(struct dc_blob_auth *a, const struct dc_http_head *h
     forget_challenge(a);
     if (head->status < 300)
         a->renewals = 0;
-    /* A remembered redirect may have expired: the download asks the registry again first. */
+    /*
+     * A 401 from a cached redirect target may mean that its URL expired, so the download first
+     * goes back to the registry.
+     */
     if (!a->client || head->status != 401 || head->remembered)
         return;
-    /* Without memory, the 401 is the download's result. */
+    /* If allocation fails, the download fails with the 401. */
     a->foreign_url = head->foreign ? strdup(head->url) : NULL;
     if (a->foreign_url || !head->foreign)
         a->challenge = strdup(head->authenticate ? head->authenticate : "");
@@ -542,7 +570,7 @@ void dc_blob_auth_take_head(struct dc_blob_auth *a, const struct dc_http_head *h
 
 enum renewal { RENEWAL_IMPOSSIBLE, RENEWAL_RUNNING, RENEWAL_ENDED };
 
-/* ENDED: with the result in *err. */
+/* Starts renewing the credentials. With RENEWAL_ENDED, the result is already in *err. */
 static enum renewal start_renewal(const struct dc_blob_auth *a, struct dc_err *err)
 {
     struct dc_registry_client *c = a->client;
@@ -560,7 +588,7 @@ static enum renewal start_renewal(const struct dc_blob_auth *a, struct dc_err *e
     if (challenge.bearer)
         return request_token(c, &challenge, a->foreign_url, err) == 0 ? RENEWAL_RUNNING
                                                                       : RENEWAL_ENDED;
-    if (c->token_url) /* the registry has not repeated its challenge */
+    if (c->token_url) /* The 401 had no Bearer challenge, so reuse the known token URL. */
         return start_call(c, ASKED_TOKEN, err) == 0 ? RENEWAL_RUNNING : RENEWAL_ENDED;
     if (!is_known || c->basic || !c->access.user)
         return RENEWAL_IMPOSSIBLE;

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * registry/disk_name.c - what the name of a file says: in an archive, in an artifact, or alone.
+ * registry/disk_name.c - classifies files by name.
  *
- * Pieces are named by: VMware, "Virtual Disk Format 5.0" (extents); DMTF DSP0243, ovf:chunkSize (nine digits); XenServer's
- * XVA (a folder for each disk); split(1), 7-Zip and zip (a counter behind the name).
+ * The naming schemes for split files come from VMware's "Virtual Disk Format 5.0" (extents),
+ * DMTF DSP0243's ovf:chunkSize (nine digits), XenServer's XVA (a directory per disk), and
+ * split(1), 7-Zip and zip (a counter suffix).
  */
 #include "registry/disk_name.h"
 
@@ -17,7 +18,7 @@ static const char *const packed[] = {".gz", ".xz", ".zst", ".bz2", NULL};
 static const char *const disks[] = {".img", ".raw",  ".qcow2", ".qcow", ".vmdk",
                                     ".vhd", ".vhdx", ".vdi",   NULL};
 
-/* Bytes of the one of these endings that the name has; 0: none. */
+/* Returns the length of the first suffix in `endings` that name ends with, or 0. */
 static size_t find_ending(const char *name, size_t len, const char *const *endings)
 {
     for (; *endings; endings++) {
@@ -41,7 +42,7 @@ static bool has_disk_ending(const char *name, size_t len)
     return find_ending(name, len - find_ending(name, len, packed), disks) > 0;
 }
 
-/* Attributes that macOS keeps in files of their own. */
+/* Matches the AppleDouble files in which macOS stores attributes. */
 static bool is_attributes(const char *name)
 {
     return strncmp(name, "._", 2) == 0;
@@ -80,9 +81,9 @@ bool dc_name_is_note(const char *path)
            strcasecmp(name, "LICENSE") == 0;
 }
 
-/* --- Pieces --- */
+/* --- Split files --- */
 
-/* "d-s001.vmdk", "d-f002.vmdk.gz" */
+/* Matches VMDK extents such as "d-s001.vmdk" or "d-f002.vmdk.gz". */
 static bool is_extent(const char *name, struct dc_piece *ret)
 {
     static const char *const vmdk[] = {".vmdk", NULL};
@@ -101,7 +102,7 @@ static bool is_extent(const char *name, struct dc_piece *ret)
     return at[0] == '-' && (at[1] == 's' || at[1] == 'f') && strspn(at + 2, DIGITS) == 3;
 }
 
-/* "001", "07", "part3", "ab"; not a year or a date. */
+/* Matches counters such as "001", "07", "part3" or "ab", but not a year or date. */
 static bool is_counter(const char *text)
 {
     bool part = strncasecmp(text, "part", 4) == 0;
@@ -134,7 +135,7 @@ static bool has_counter(const char *name, struct dc_piece *ret)
     return (ret->of_disk || find_ending(name, len, archives) > 0) && is_counter(dot + 1);
 }
 
-/* Files that are named by their number, in the folder of their disk. */
+/* Matches the numbered block files of an XVA export or a macOS sparse bundle. */
 static bool is_block(const char *path, const char *name, struct dc_piece *ret)
 {
     const char *folder = strstr(path, "Ref:"), *bands = strstr(path, ".sparsebundle/bands/");

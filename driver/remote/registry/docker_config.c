@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * registry/docker_config.c - which entry of a Docker configuration is for an image, and its login.
+ * registry/docker_config.c - finds the credentials for an image in a Docker configuration.
  *
- * As in kubernetes.io, "Images", "Interpretation of config.json": a key may have a path, which then is a prefix of the
- * image's, and '*' stands for (a part of) one label of the host.
+ * Matching follows kubernetes.io, "Images", "Interpretation of config.json": a key's path must
+ * be a prefix of the image's path, and '*' matches within a single label of the host.
  */
 #include "registry/docker_config.h"
 
@@ -17,7 +17,7 @@
 #include "base/text/text.h"
 #include "decant/cleanup.h"
 
-/* '*' must not match a dot, as it does not match a slash in paths. */
+/* '*' must not match a dot, so convert dots to slashes and use FNM_PATHNAME. */
 static bool host_matches(const char *pattern, size_t len, const char *host)
 {
     char a[264], b[264];
@@ -35,7 +35,7 @@ static bool host_matches(const char *pattern, size_t len, const char *host)
     return fnmatch(a, b, FNM_PATHNAME | FNM_CASEFOLD | FNM_NOESCAPE) == 0;
 }
 
-/* Docker Hub has three names, and people log in to the oldest one. */
+/* Docker Hub has three host names, and credentials are usually stored under the oldest. */
 static bool is_hub(const char *key, size_t len)
 {
     static const char *const names[] = {"docker.io", "index.docker.io", "registry-1.docker.io"};
@@ -47,7 +47,10 @@ static bool is_hub(const char *key, size_t len)
     return false;
 }
 
-/* How well a key fits: 0 not at all, else the longer the path the better. */
+/*
+ * Returns 0 if the key does not match the image, otherwise a score that grows with its path
+ * length.
+ */
 static size_t key_fits(const char *key, const struct dc_reference *image)
 {
     const char *scheme = strstr(key, "://");
@@ -68,7 +71,7 @@ static size_t key_fits(const char *key, const struct dc_reference *image)
         len -= 3;
     }
     if (len == 2 && (strncmp(path, "v1", 2) == 0 || strncmp(path, "v2", 2) == 0))
-        return 1; /* of the API, as old tools write it */
+        return 1; /* Old tools append the API version to the host. */
     return dc_path_in(image->name, path, len) ? 1 + len : 0;
 }
 

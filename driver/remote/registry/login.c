@@ -10,9 +10,9 @@
 #include "base/text/buf.h"
 #include "base/text/text.h"
 
-enum { TOKEN_SECONDS = 60 }; /* what a token holds when nothing is said */
+enum { TOKEN_SECONDS = 60 }; /* Token lifetime if the response specifies none. */
 
-/* KEY="VALUE" or KEY=VALUE; *at is moved behind it and a comma. False: there is none. */
+/* Parses the next KEY="VALUE" or KEY=VALUE and advances *at. Returns false if there is none. */
 static bool take_parameter(const char **at, char key[32], char *value, size_t cap)
 {
     size_t n = 0, len;

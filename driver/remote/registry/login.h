@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * registry/login.h - what a registry asks for before it serves an image, and the tokens that it then takes.
- * Pure. RFC 9110 section 11.6.1, RFC 6750 section 3; the token request is that of the Distribution project's
- * "Token Authentication Specification", which all registries speak.
+ * registry/login.h - parses registry authentication challenges and tokens. Does no I/O. See RFC
+ * 9110 section 11.6.1, RFC 6750 section 3, and the Distribution project's "Token Authentication
+ * Specification".
  */
 #pragma once
 #include <stdbool.h>
@@ -12,19 +12,23 @@
 #include "decant/err.h"
 
 struct dc_challenge {
-    bool bearer; /* a token of realm; else basic authentication */
+    bool bearer; /* Fetch a token from `realm`. If false, use basic authentication. */
     char realm[1024], service[256], scope[512];
 };
 
-/* The value of WWW-Authenticate. DC_UNSUPPORTED: a way to log in that is not known here. */
+/* Parses a WWW-Authenticate value. Fails with DC_UNSUPPORTED for an unknown scheme. */
 int dc_challenge_parse(const char *value, struct dc_challenge *ret, struct dc_err *err);
 /*
- * Where to get a token for reading the repository `name`; from malloc. plain_http: the registry is
- * read without TLS; else a realm without it is DC_DENIED, for the password would go there.
+ * Builds the malloc'ed URL for requesting a pull token for the repository `name`. Unless the
+ * registry itself uses plain_http, a realm without TLS fails with DC_DENIED, because the
+ * password would be sent there.
  */
 int dc_challenge_token_url(const struct dc_challenge *c, const char *name, bool plain_http,
                            char **ret, struct dc_err *err);
 
 #define DC_TOKEN_MAX (64u * 1024)
-/* "Authorization: Bearer TOKEN", to be freed by dc_secret_free(), and for how long it holds. */
+/*
+ * Parses a token response into an "Authorization: Bearer TOKEN" line and its lifetime. Free the
+ * line with dc_secret_free().
+ */
 int dc_token_parse(const json_t *answer, char **ret, unsigned *ret_seconds, struct dc_err *err);

@@ -11,9 +11,12 @@
 #include "base/text/buf.h"
 #include "registry/disk_name.h"
 
-/* --- Names of architectures: the kernel's, and Go's (go tool dist list) --- */
+/* --- Mapping kernel architecture names to Go's (go tool dist list) --- */
 
-/* "linux/x86_64" as "linux/amd64": some write the kernel's names into images, and people type them. */
+/*
+ * Normalises "linux/x86_64" to "linux/amd64". Both users and images sometimes use the kernel's
+ * names.
+ */
 static void name_as_go(const char *platform, char ret[DC_PLATFORM])
 {
     static const char *const names[][2] = {{"x86_64", "amd64"}, {"aarch64", "arm64"},
@@ -70,8 +73,9 @@ int dc_oci_recognise(const json_t *document, enum dc_oci_kind *ret, struct dc_er
 }
 
 /*
- * KubeVirt's exports name each disk (pkg/storage/oci); oras and its like name the files that they push: OCI
- * image specification v1.1, "Pre-Defined Annotation Keys".
+ * Returns a layer's name from its annotations, or "". KubeVirt exports name each disk
+ * (pkg/storage/oci), and tools such as oras name each file (OCI image specification v1.1,
+ * "Pre-Defined Annotation Keys").
  */
 static const char *name_of(const json_t *descriptor)
 {
@@ -104,7 +108,10 @@ static int take_blob(const json_t *descriptor, struct dc_oci_blob *ret, struct d
     return 0;
 }
 
-/* "linux/arm/v7"; "": it names none. "unknown/unknown" are signatures and the like, not images. */
+/*
+ * Formats a platform such as "linux/arm/v7", or "" if none is given. "unknown/unknown" marks
+ * signatures and other non-image entries.
+ */
 static void platform_of(const json_t *of, char ret[DC_PLATFORM])
 {
     const char *os = dc_json_text_or_empty(of, "os"),
@@ -125,7 +132,10 @@ static const char *find_annotation(const json_t *descriptor, const char *key)
     return value ? value : "";
 }
 
-/* podman and buildah add the same image again, with layers in zstd: containers/image, internal/manifest. */
+/*
+ * Matches the zstd-compressed duplicate that podman and buildah add to an index
+ * (containers/image, internal/manifest).
+ */
 static bool is_recompressed(const json_t *item)
 {
     return strcmp(find_annotation(item, "io.github.containers.compression.zstd"), "true") == 0;
@@ -271,7 +281,11 @@ void dc_oci_manifest_done(struct dc_oci_manifest *m)
     *m = (struct dc_oci_manifest){0};
 }
 
-/* Tools that push files may add the config of an image. oras calls a file a tar unless it is told otherwise, and names it. */
+/*
+ * Returns whether a layer is a single file rather than a tar archive. The config is no guide,
+ * because tools that push files may add an image config. oras labels files as tar by default,
+ * but also names them.
+ */
 static bool is_plain_file(const json_t *layer)
 {
     const char *type = dc_json_text_or_empty(layer, "mediaType");
@@ -310,7 +324,7 @@ int dc_oci_manifest_parse(const json_t *document, struct dc_oci_manifest *ret,
     return 0;
 }
 
-/* The layer that was chosen is all of a disk, unless its name or that of another one says otherwise. */
+/* Fails if the layer names show that the chosen layer is only one piece of a split disk. */
 static int check_whole(const struct dc_oci_manifest *m, const char *name, struct dc_err *err)
 {
     struct dc_piece piece;
@@ -358,7 +372,10 @@ int dc_oci_choose_disk(const struct dc_oci_manifest *m, const char *name, size_t
                            : "name one of them as disk");
 }
 
-/* Operating systems in the form of an image: their layers are files, and none of them is a disk. */
+/*
+ * Detects bootable containers, whose layers hold an operating system's files rather than a
+ * disk.
+ */
 static bool is_bootable(const json_t *config)
 {
     const json_t *labels = json_object_get(json_object_get(config, "config"), "Labels");
@@ -395,7 +412,7 @@ int dc_oci_platform_check(const json_t *config, const char *platform, struct dc_
     return 0;
 }
 
-/* --- What labels may be: Kubernetes, "Labels and Selectors" --- */
+/* --- Label syntax, from the Kubernetes page "Labels and Selectors" --- */
 
 #define MARK   "KUBEVIRT_IO_"
 #define DOMAIN "kubevirt.io"
@@ -407,7 +424,10 @@ static bool is_end(char c)
     return isalnum((unsigned char)c) != 0;
 }
 
-/* Letters, digits and some others; between two of the first two. */
+/*
+ * Returns whether text has 1 to 63 alphanumerics or `others`, and starts and ends with an
+ * alphanumeric.
+ */
 static bool is_name(const char *text, size_t len, const char *others)
 {
     if (len == 0 || len > NAME_MAX_BYTES || !is_end(text[0]) || !is_end(text[len - 1]))
@@ -428,7 +448,10 @@ static bool is_domain(const char *text)
     return false;
 }
 
-/* Of the len bytes of an entry's name, at which the mark stands in it. False: it makes no key. */
+/*
+ * Converts a variable name of len bytes, with KUBEVIRT_IO_ at offset `at`, to a label key.
+ * Returns false if the key is invalid.
+ */
 static bool make_key(const char *name, size_t len, size_t at, char ret[PREFIX_MAX + 1 + 64])
 {
     size_t rest = len - at - strlen(MARK);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * registry/manifest.h - what the JSON documents of an image say. Pure.
+ * registry/manifest.h - interprets an image's index, manifest and config. Does no I/O.
  *
- * OCI image specification v1.1: index, manifest, config; Docker's "image manifest version 2, schema 2",
- * which has the same fields.
+ * See the OCI image specification v1.1. Docker's "image manifest version 2, schema 2" has the
+ * same fields.
  */
 #pragma once
 #include <stdbool.h>
@@ -13,95 +13,113 @@
 #include "base/text/json.h"
 #include "registry/reference.h"
 
-/* --- "linux/arm64": for which machines an image is --- */
+/* --- Platforms, such as "linux/arm64" --- */
 
 #define DC_PLATFORM 64
 
-/* Of this machine, in the words of Go, which images use. */
+/* Writes this host's platform, using Go's architecture names as images do. */
 void dc_platform_own(char ret[DC_PLATFORM]);
-/* Is an image for `have` what is wanted? A variant counts where it is asked for. */
+/*
+ * Returns whether platform `have` satisfies `want`. The variant is compared only if `want` has
+ * one.
+ */
 bool dc_platform_matches(const char *have, const char *want);
 
 /* --- Documents --- */
 
-/* What a registry is asked for, best first. */
+/* The accepted manifest types, in order of preference. */
 #define DC_OCI_ACCEPT                                             \
     "Accept: application/vnd.oci.image.index.v1+json, "           \
     "application/vnd.docker.distribution.manifest.list.v2+json, " \
     "application/vnd.oci.image.manifest.v1+json, "                \
     "application/vnd.docker.distribution.manifest.v2+json"
 
-#define DC_OCI_LAYERS 512 /* container runtimes take 127 */
+#define DC_OCI_LAYERS 512 /* Maximum number of layers. Container runtimes allow only 127. */
 
 struct dc_oci_blob {
     char digest[DC_OCI_DIGEST];
-    uint64_t bytes;          /* 0: not told */
-    char name[DC_DISK_NAME]; /* by an annotation: of a disk, or of a file; "": none */
+    uint64_t bytes;          /* 0 if unknown. */
+    char name[DC_DISK_NAME]; /* The disk or file name from an annotation, or "". */
 };
 
 struct dc_oci_manifest {
-    struct dc_oci_blob config;  /* digest "": it has none that says anything */
-    struct dc_oci_blob *layers; /* from the lowest up */
+    struct dc_oci_blob config;  /* Its digest is "" if the manifest has no real image config. */
+    struct dc_oci_blob *layers; /* Base layer first. */
     size_t n;
 };
 
 enum dc_oci_kind { DC_OCI_INDEX, DC_OCI_MANIFEST };
 
-/* What document this is. DC_UNSUPPORTED: schema 1, or no image. */
+/*
+ * Determines whether a document is an index or a manifest. Fails with DC_UNSUPPORTED for schema
+ * 1 or anything else.
+ */
 int dc_oci_recognise(const json_t *document, enum dc_oci_kind *ret, struct dc_err *err);
 
-/* The manifests of an index that are for one platform. Usually there is one; podman's machine-os has one for each hypervisor. */
+/*
+ * The manifests in an index that match one platform. There is usually one, but podman's
+ * machine-os has one per hypervisor.
+ */
 #define DC_OCI_CHOICES 16
 struct dc_oci_choices {
     struct dc_oci_choice {
         char digest[DC_OCI_DIGEST];
-        char disk
-            [DC_DISK_NAME]; /* after dc_oci_choice_describe(): its disk; "": it names none */
+        /* The manifest's disk name, or "". Set by dc_oci_choice_describe(). */
+        char disk[DC_DISK_NAME];
     } item[DC_OCI_CHOICES];
     size_t n;
 };
 
 /*
- * At least one, without those for another variant or with the same layers in zstd. DC_NOT_FOUND lists the platforms that
- * there are. Where no image names a platform, all count.
+ * Collects the manifests for a platform, skipping other variants and zstd duplicates of the
+ * first match. If no manifest specifies a platform, all match. Fails with DC_NOT_FOUND, listing
+ * the available platforms, if none matches.
  */
 int dc_oci_choose(const json_t *index, const char *platform, struct dc_oci_choices *ret,
                   struct dc_err *err);
-/* From its manifest: the layer with that name, or else the first one that may be a disk. */
+/*
+ * Sets choice->disk to the layer called `name` or, failing that, to the first layer that could
+ * be a disk.
+ */
 void dc_oci_choice_describe(struct dc_oci_choice *choice, const struct dc_oci_manifest *m,
                             const char *name);
-/* Of several, the only one that has the disk with this name. DC_UNSUPPORTED and DC_NOT_FOUND list them. */
+/*
+ * Selects the only manifest that contains the disk `name`. Otherwise fails with DC_UNSUPPORTED
+ * or DC_NOT_FOUND, listing the choices.
+ */
 int dc_oci_choose_among(const struct dc_oci_choices *choices, const char *name, size_t *ret,
                         struct dc_err *err);
 /*
- * Of an image layout's index.json, the image with that tag; "": it has one. DC_NOT_FOUND lists the tags.
+ * Finds a tag in an image layout's index.json. An empty tag selects the only image. Fails with
+ * DC_NOT_FOUND, listing the tags.
  */
 int dc_oci_choose_tag(const json_t *index, const char *tag, struct dc_oci_blob *ret,
                       struct dc_err *err);
-/* *ret ends in dc_oci_manifest_done(). */
+/* Parses a manifest. Free *ret with dc_oci_manifest_done(). */
 int dc_oci_manifest_parse(const json_t *document, struct dc_oci_manifest *ret,
                           struct dc_err *err);
 /*
- * Of an artifact, the layer that is the disk; name "": it has one, beside checksums and the like. DC_NOT_FOUND, or DC_UNSUPPORTED when there
- * are several, lists their names.
+ * Selects the layer called `name` in an OCI artifact. An empty name selects the only layer that
+ * is not a checksum or similar file. Fails with DC_NOT_FOUND, or DC_UNSUPPORTED if the choice
+ * is ambiguous, listing the layer names.
  */
 int dc_oci_choose_disk(const struct dc_oci_manifest *m, const char *name, size_t *ret,
                        struct dc_err *err);
 void dc_oci_manifest_done(struct dc_oci_manifest *m);
 /*
- * May the image of this config be one with a disk, for that platform ("": any)? DC_UNSUPPORTED names what
- * it is instead, DC_NOT_FOUND the platform that it has.
+ * Checks that an image could contain a disk for the platform ("" for any). Fails with
+ * DC_UNSUPPORTED for a bootc image, and with DC_NOT_FOUND for another platform.
  */
 int dc_oci_config_check(const json_t *config, const char *platform, struct dc_err *err);
-/* Its platform alone. */
+/* Like dc_oci_config_check(), but checks only the platform. */
 int dc_oci_platform_check(const json_t *config, const char *platform, struct dc_err *err);
 
 /*
- * What an image with a disk says of the machines for it, as labels of a claim. Pure.
+ * Derives PVC labels from the environment in an image's config, as CDI does. containerDisks
+ * specify their KubeVirt instance type and preference this way:
+ * INSTANCETYPE_KUBEVIRT_IO_DEFAULT_PREFERENCE becomes the label
+ * instancetype.kubevirt.io/default-preference.
  *
- * containerDisks name KubeVirt's instance type and preference in their environment, as CDI reads them:
- * INSTANCETYPE_KUBEVIRT_IO_DEFAULT_PREFERENCE=fedora is instancetype.kubevirt.io/default-preference.
+ * Writes "KEY=VALUE\n" for each label, skipping any that are invalid or do not fit.
  */
-
-/* Of an image's config: "KEY=VALUE\n" for each, without those that Kubernetes would refuse, or that find no room. */
 void dc_oci_claim_labels(const json_t *config, char *ret, size_t cap);

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * registry/reference.c - names of images.
+ * registry/reference.c - parses image references.
  *
- * Names, tags and digests: OCI distribution specification, "Pulling manifests". A first part that is no
- * host (no dot, no port, not localhost) belongs to Docker Hub, as in every other tool.
+ * The syntax is from the OCI distribution specification, "Pulling manifests". As in other
+ * tools, a name refers to Docker Hub unless its first component has a dot or a port, or is
+ * localhost.
  */
 #include "registry/reference.h"
 
@@ -74,7 +75,7 @@ static bool is_host(const char *part, size_t len)
            (len == strlen("localhost") && strncmp(part, "localhost", len) == 0);
 }
 
-/* Of "HOST/..."; *at is moved behind it. */
+/* Parses the optional "HOST/" and advances *at past it. */
 static int take_host(const char *url, const char **at, struct dc_reference *ret,
                      struct dc_err *err)
 {
@@ -93,7 +94,10 @@ static int take_host(const char *url, const char **at, struct dc_reference *ret,
     return 0;
 }
 
-/* Docker Hub answers at another name, and keeps its own images below library/. */
+/*
+ * Parses the repository name. Docker Hub serves its API from a different host, and keeps
+ * official images under library/.
+ */
 static int take_name(const char *url, const char *name, size_t len, struct dc_reference *ret,
                      struct dc_err *err)
 {
@@ -135,7 +139,7 @@ static int take_version(const char *url, const char *at, struct dc_reference *re
         strspn(ret->tag, LOWER UPPER "._-") != strlen(ret->tag) || strchr(".-", ret->tag[0]))
         return fail_reference(url, "the tag is not 1 to 128 letters, digits, '.', '_' and '-'",
                               err);
-    if (digest) /* it says more than the tag beside it */
+    if (digest) /* A digest takes precedence over a tag. */
         ret->tag[0] = '\0';
     return 0;
 }
@@ -164,7 +168,8 @@ int dc_reference_parse(const char *text, struct dc_reference *ret, struct dc_err
 void dc_reference_runtime_name(const char *url, const char *digest, char ret[DC_REFERENCE_TEXT])
 {
     const char *name = url + strlen(DC_REGISTRY_SCHEME);
-    const char *slash = strrchr(name, '/'); /* behind it no ':' is a port's */
+    /* A ':' after the last slash starts a tag, not a port. */
+    const char *slash = strrchr(name, '/');
     const char *last = slash ? slash : name;
 
     if (dc_oci_digest_valid(digest))
@@ -189,7 +194,10 @@ static int take_platform(const char *text, char ret[64], struct dc_err *err)
     return 0;
 }
 
-/* Of a file, or of a claim: what would end the url's part is in neither. */
+/*
+ * Validates a disk name, which is a file or PVC name. It must not contain the separators of a
+ * URL query.
+ */
 static int check_disk(const char *name, struct dc_err *err)
 {
     if (strlen(name) < DC_DISK_NAME && !strpbrk(name, "&?"))
@@ -231,7 +239,7 @@ bool dc_reference_is_at(const struct dc_reference *r, const char *host)
     return strcasecmp(r->host, host) == 0;
 }
 
-/* KEY=VALUE between '?' or '&' and the next '&'. */
+/* Copies the value that follows `key` in a query string, up to the next '&'. */
 static void take_option(const char *options, const char *key, char *ret, size_t cap)
 {
     const char *at = strstr(options, key);
@@ -269,7 +277,9 @@ int dc_reference_parse_source(const char *url, struct dc_reference *ret, struct 
     return 0;
 }
 
-/* A confined process sees no other file than its source. */
+/*
+ * Returns whether path exists. A sandboxed process can only see its source, through its parent.
+ */
 static bool is_there(const char *path)
 {
     if (!dc_broker())
@@ -278,7 +288,10 @@ static bool is_there(const char *path)
     return fd >= 0;
 }
 
-/* Both a path and an image's name may have colons: the longest start that is a file, or that before the first colon. */
+/*
+ * Both paths and image names may contain colons. Returns the length of the longest prefix that
+ * is an existing file, or else the offset of the first colon.
+ */
 static size_t find_path_end(char *text)
 {
     for (size_t end = strlen(text); end > 0; end--) {
@@ -318,7 +331,7 @@ int dc_reference_parse_archive(const char *url, char **ret_path, struct dc_refer
 
 const char *dc_reference_text(const struct dc_reference *r, char ret[DC_REFERENCE_TEXT])
 {
-    if (!r->host[0]) /* in a file */
+    if (!r->host[0]) /* The image is in a local archive. */
         (void)snprintf(ret, DC_REFERENCE_TEXT, "%s", r->name);
     else
         (void)snprintf(ret, DC_REFERENCE_TEXT, "%s/%s%s%s", r->host, r->name,

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * registry/reference.h - which image of which registry: docker://HOST[:PORT]/NAME[:TAG|@DIGEST].
+ * registry/reference.h - parses image references: docker://HOST[:PORT]/NAME[:TAG|@DIGEST].
  *
- * What a source carries beside that stands behind a '?' in its url: "?platform=linux/arm64&tls=off&disk=root". People
- * cannot write it there: whether TLS may be left out is not for everyone who may name an image.
+ * Internal source URLs carry further options in a query:
+ * "?platform=linux/arm64&tls=off&disk=root". User-supplied URLs cannot contain it, because not
+ * everyone who may name an image is allowed to disable TLS.
  */
 #pragma once
 #include <stdbool.h>
@@ -18,57 +19,65 @@
 #define DC_OCI_DIGEST      136 /* "sha512:", 128 digits and the NUL */
 
 struct dc_reference {
-    char host[264]; /* "HOST" or "HOST:PORT", as it is asked             */
-    char name[256]; /* of the repository, with the path that Docker Hub adds */
-    char tag[129];  /* "": digest names the image                         */
+    char host[264]; /* The "HOST" or "HOST:PORT" to connect to. */
+    char name[256]; /* The repository, including Docker Hub's implicit "library/". */
+    char tag[129];  /* Empty if `digest` selects the image. */
     char digest[DC_OCI_DIGEST];
-    char platform[64];       /* "OS/ARCHITECTURE[/VARIANT]"; "": this machine's  */
-    char disk[DC_DISK_NAME]; /* of several, by its name; "": there is one */
+    char platform[64];       /* "OS/ARCHITECTURE[/VARIANT]", or "" for this host's platform. */
+    char disk[DC_DISK_NAME]; /* The disk to select, or "" if the image has only one. */
     bool plain_http;
 };
 
-/* What people write. DC_BAD_INPUT says which part is wrong. */
+/* Parses a user-supplied reference, or fails with DC_BAD_INPUT. */
 int dc_reference_parse(const char *text, struct dc_reference *ret, struct dc_err *err);
-/* What stands behind the '?' of a source's url; how long it is before that. */
+/* Parses the query options of a source URL into *ret. Returns the URL's length without them. */
 size_t dc_reference_take_options(const char *url, struct dc_reference *ret);
-/* The same of a source's url. */
+/* Like dc_reference_parse(), for a source URL that may have query options. */
 int dc_reference_parse_source(const char *url, struct dc_reference *ret, struct dc_err *err);
-/* All may be NULL, and "" is the same. */
+/* Selects a disk within an image. Each field may be NULL or "" for the default. */
 struct dc_image_choice {
-    const char
-        *platform;    /* "ARCHITECTURE" or "OS/ARCHITECTURE[/VARIANT]"; NULL: this machine's,
-                             where it is read                                              */
-    const char *disk; /* its name in the image; NULL: there is one                     */
+    /*
+     * "ARCHITECTURE" or "OS/ARCHITECTURE[/VARIANT]". Defaults to the platform of the host that
+     * reads the image.
+     */
+    const char *platform;
+    const char *disk; /* The disk's name. Optional if the image has only one. */
 };
 #define DC_REGISTRY_URL 1280
-/* The url of a source from what people write. */
+/* Validates a user-supplied reference, and appends the options to form a source URL. */
 int dc_reference_source_url(const char *url, const struct dc_image_choice *choice,
                             bool plain_http, char ret[DC_REGISTRY_URL], struct dc_err *err);
-/* The same of a url that is known to be right, whatever it names. */
+/* Appends the options to a URL of any scheme, without validating the URL. */
 int dc_reference_add_options(const char *url, const struct dc_image_choice *choice,
                              bool plain_http, char *ret, size_t cap, struct dc_err *err);
 #define DC_OCI_ARCHIVE_SCHEME "oci-archive:"
 /*
- * The file of oci-archive:PATH[:TAG], from malloc; PATH is the longest start that names a file, and TAG may be
- * NAME:TAG. Sets tag, name and the options of *ret.
+ * Parses oci-archive:PATH[:TAG]. PATH is the longest prefix that names an existing file, and
+ * TAG may be NAME:TAG. Returns the malloc'ed path, and sets the tag, name and options in *ret.
  */
 int dc_reference_parse_archive(const char *url, char **ret_path, struct dc_reference *ret,
                                struct dc_err *err);
-/* "HOST" or "HOST:PORT": is it that of the image? */
+/* Returns whether the image's registry is `host`, given as "HOST" or "HOST:PORT". */
 bool dc_reference_is_at(const struct dc_reference *r, const char *host);
 
 /*
- * What container runtimes call the image of a url that is known to be right: "HOST/NAME:TAG" as it stands
- * there; with a digest "HOST/NAME@DIGEST". digest: anything else counts as none.
+ * Converts a valid docker:// URL to the name that container runtimes use. This is
+ * "HOST/NAME@DIGEST" if `digest` is valid, otherwise the URL without its scheme.
  */
 void dc_reference_runtime_name(const char *url, const char *digest,
                                char ret[DC_REFERENCE_TEXT]);
 
-/* "sha256:" or "sha512:" and as many lower-case digits as that has. */
+/*
+ * Returns whether digest is "sha256:" or "sha512:" followed by the right number of lower-case
+ * hex digits.
+ */
 bool dc_oci_digest_valid(const char *digest);
-/* The digest of data, by the algorithm of like; where that is no digest, by SHA-256. */
+/*
+ * Hashes data with the same algorithm as the digest `like`, or with SHA-256 if `like` is
+ * invalid.
+ */
 int dc_oci_digest_of(const void *data, size_t len, const char *like, char ret[DC_DIGEST_TEXT],
                      struct dc_err *err);
 
-/* "HOST/NAME:TAG" or "HOST/NAME@DIGEST", for people. */
+/* Formats "HOST/NAME:TAG" or "HOST/NAME@DIGEST" for messages. Returns ret. */
 const char *dc_reference_text(const struct dc_reference *r, char ret[DC_REFERENCE_TEXT]);

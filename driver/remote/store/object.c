@@ -33,7 +33,7 @@ bool dc_etag_to_md5(const char *etag, char ret[DC_DIGEST_TEXT])
     if (digits != 2 * DC_MD5_BYTES || (etag[digits] && etag[digits] != '"'))
         return false;
     (void)snprintf(ret, DC_DIGEST_TEXT, "md5:%.32s", etag);
-    for (; *ret; ret++) /* Alibaba's store writes capitals */
+    for (; *ret; ret++) /* Alibaba's store uses upper-case hex. */
         *ret = (char)tolower((unsigned char)*ret);
     return true;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* store/store.c - what all types of stores have in common. */
+/* store/store.c - code shared by all store types. */
 #include "store/store.h"
 
 #include <limits.h>
@@ -174,7 +174,7 @@ bool dc_store_note_oldest(const struct dc_store_call *c, struct dc_object *oldes
     return is_passed || !c->more;
 }
 
-/* --- Calls that run the loop --- */
+/* --- Blocking calls --- */
 
 int dc_store_step(struct dc_store *s, bool waits, struct dc_err *err)
 {
@@ -183,7 +183,7 @@ int dc_store_step(struct dc_store *s, bool waits, struct dc_err *err)
     return s->access.stopped(s->access.arg) ? dc_fail(err, DC_CANCELLED, 0, "interrupted") : 0;
 }
 
-/* The loop turns at least once, so work on a store that answers at once can be stopped too. */
+/* Runs the loop at least once, so that work on a synchronous store can also be cancelled. */
 static int run_page(struct dc_store_call *c, struct dc_err *err)
 {
     dc_store_start(c);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * store/store.h - the one way to reach objects, whatever keeps them.
+ * store/store.h - the common interface to all object stores.
  *
- * A store is opened at the url of an object or a folder, and calls name objects from that
- * folder on. Each type of store has a folder here and a row in types.c, and is held to the same
- * contract by tests/unit/store.
+ * A store is opened with the URL of an object or a prefix, and calls name objects relative to
+ * that prefix. Each store type has a subdirectory here and a row in types.c. tests/unit/store
+ * runs the same contract tests on all types.
  */
 #pragma once
 #include <stdbool.h>
@@ -20,165 +20,233 @@
 #include "store/object.h"
 
 /*
- * Behind each: the members of the call that it reads beside the name, and those that it sets.
+ * Operations on the object `name`. The comments list the other fields of struct dc_store_call
+ * that each one uses.
  */
 enum dc_store_op {
-    DC_STORE_LOOK,   /* version, wants_checksum -> object. DC_NOT_FOUND */
-    DC_STORE_READ,   /* version, range -> object.version. DC_NOT_FOUND */
-    DC_STORE_WRITE,  /* body, lock, if_absent -> object.version */
-    DC_STORE_DELETE, /* version, which goes for good. What is gone already is no failure */
+    /*
+     * Gets the metadata of `version` into `object`, honouring `wants_checksum`. Fails with
+     * DC_NOT_FOUND if it is missing.
+     */
+    DC_STORE_LOOK,
+    /*
+     * Reads `range` of `version` and sets `object.version`. Fails with DC_NOT_FOUND if it is
+     * missing.
+     */
+    DC_STORE_READ,
+    /* Writes `body`, honouring `lock` and `if_absent`, and sets `object.version`. */
+    DC_STORE_WRITE,
+    /* Deletes the object, or permanently deletes `version`. Succeeds if it is already gone. */
+    DC_STORE_DELETE,
 
-    /* One page for each start, until `more` is false. The name is a prefix. */
-    DC_STORE_LIST,          /* deep -> entries, without folders */
-    DC_STORE_LIST_VERSIONS, /* -> entries: of one name, data from the latest to the oldest */
+    /*
+     * Lists the objects whose names start with `name` into `entries`, recursively if `deep` is
+     * set. Directories are omitted. All list operations return one page per start, until `more`
+     * is false.
+     */
+    DC_STORE_LIST,
+    /*
+     * Lists the versions of names that start with `name` into `entries`. The data versions of
+     * each name come newest first.
+     */
+    DC_STORE_LIST_VERSIONS,
 
-    DC_STORE_LIST_UPLOADS, /* -> entries: the unfinished ones to this name */
-    DC_STORE_LIST_PARTS,   /* upload -> its parts, in pages. DC_EXISTS: another program's */
-    DC_STORE_BEGIN,        /* lock -> upload */
-    DC_STORE_PART,         /* upload, part, body -> that part of upload */
-    DC_STORE_COMPLETE,     /* upload, part: how many -> object.etag and .version */
-    DC_STORE_ABORT,        /* upload */
+    /* Lists the unfinished multipart uploads for `name` into `entries`. */
+    DC_STORE_LIST_UPLOADS,
+    /*
+     * Loads the stored parts into `upload`. Fails with DC_EXISTS if it belongs to another
+     * program.
+     */
+    DC_STORE_LIST_PARTS,
+    /* Starts a multipart upload with `lock`, and initialises `upload`. */
+    DC_STORE_BEGIN,
+    /* Uploads `body` as number `part` of `upload`. */
+    DC_STORE_PART,
+    /*
+     * Completes `upload` from its first `part` parts. Sets `object.etag` and `object.version`.
+     */
+    DC_STORE_COMPLETE,
+    /* Aborts `upload`. */
+    DC_STORE_ABORT,
 
-    DC_STORE_CHECK_LOCKS, /* DC_PRECONDITION: this store cannot lock */
-    DC_STORE_GET_LOCK,    /* version -> lock, which may be over, or none */
-    DC_STORE_SET_LOCK,    /* version, lock */
-    DC_STORE_GET_HOLD,    /* version -> has_legal_hold */
+    /* Fails with DC_PRECONDITION unless the store supports Object Lock. */
+    DC_STORE_CHECK_LOCKS,
+    /* Gets the retention of `version` into `lock`. It may be expired or empty. */
+    DC_STORE_GET_LOCK,
+    /* Applies `lock` to `version`. */
+    DC_STORE_SET_LOCK,
+    /* Sets `has_legal_hold` for `version`. */
+    DC_STORE_GET_HOLD,
     DC_STORE_OPS,
 };
 
 struct dc_store_body {
     const void *data;
-    struct dc_call_stream *stream; /* of a part, in place of data */
+    struct dc_call_stream *stream; /* Alternative to `data`, only for the parts of an upload. */
     size_t len;
     const char *sha256; /* "sha256:HEX" */
-    const char *md5;    /* "md5:HEX" of a stream; NULL or "": not known */
+    const char *md5;    /* "md5:HEX" of a streamed body. NULL or "" if unknown. */
 };
 
-/* All that it points to is borrowed until it has ended. */
+/* One store operation. Everything it points to must stay valid until dc_store_end(). */
 struct dc_store_call {
     struct dc_store *store;
     enum dc_store_op op;
-    const char *folder; /* NULL, "NAME/" below that of the store, or "../NAME/" beside it */
+    /*
+     * Relative to the store's prefix: NULL, "NAME/" for a child, or "../NAME/" for a sibling.
+     */
+    const char *folder;
     const char *name;
-    const char *version; /* NULL or "": the current one */
+    const char *version; /* NULL or "" selects the current version. */
     struct dc_call_range *range;
     struct dc_store_body body;
     struct dc_multipart *upload;
-    unsigned part; /* from 1 on */
+    unsigned part; /* Part number, starting at 1. */
     struct dc_object_lock lock;
     bool wants_checksum;
-    bool deep; /* also what is in folders below */
-    /* With deep: the store may omit hidden folders, and those more than so many levels down. */
+    bool deep; /* List recursively. */
+    /*
+     * If non-zero, a recursive listing may skip hidden directories and those deeper than this.
+     */
     unsigned levels;
-    /* DC_EXISTS, or DC_UNSUPPORTED where the store refuses the condition. Some ignore it. */
+    /*
+     * Fail with DC_EXISTS if the object exists. Some stores reject the condition
+     * (DC_UNSUPPORTED), and some ignore it.
+     */
     bool if_absent;
-    bool once;             /* it is not tried again */
-    struct dc_waker waker; /* zeroed, or runs when it is over, unless it is at its start */
+    bool once; /* Do not retry. */
+    /* Optional. Called when the call finishes, unless that happens within dc_store_start(). */
+    struct dc_waker waker;
 
-    /* --- The answer --- */
+    /* --- Results --- */
     bool over, more, has_legal_hold;
     struct dc_err err;
-    unsigned tries; /* that have failed */
+    unsigned tries; /* Number of retries. */
     struct dc_object object;
     struct dc_object *entries;
     size_t n_entries;
 
-    void *own; /* the type's; it lasts from page to page */
+    void *own; /* Private to the store type. Preserved between pages. */
 };
 
-/* Borrowed for the life of a store. */
+/* Settings for opening a store. The pointers must outlive the store. */
 struct dc_store_access {
     struct dc_loop *loop;
-    const struct dc_source_spec *spec; /* url, login, CAs, address policy */
-    bool is_folder;                    /* else the url is that of an object */
-    struct dc_http *http;              /* connections to share; NULL: it has its own */
-    unsigned max_tries;                /* of each call, beyond the first */
-    struct dc_backoff backoff;         /* zero: the usual one */
-    bool is_source; /* of a fill: it follows redirects, and gives up on answers that trickle */
-    bool (*stopped)(void *arg); /* for the functions that run the loop */
+    const struct dc_source_spec *spec; /* URL, credentials, CAs and address policy. */
+    bool is_folder;                    /* The URL names a prefix rather than an object. */
+    struct dc_http *http;              /* A connection pool to share, or NULL to create one. */
+    unsigned max_tries;        /* Maximum retries per call, not counting the first attempt. */
+    struct dc_backoff backoff; /* Zero selects the default. */
+    /* The store is the source of an import, so follow redirects and time out slow responses. */
+    bool is_source;
+    bool (*stopped)(void *arg); /* Polled by the blocking functions. Returns true to cancel. */
     void *arg;
 };
 
-/* The first member of each type's own struct. */
+/* The base struct, which each store type embeds as its first member. */
 struct dc_store {
     const struct dc_store_type *type;
     struct dc_store_access access;
-    char *name;        /* of the object that the url names; "" for a folder */
-    char *path;        /* of its folder, with a '/' at the end, as people are shown it */
-    size_t top;        /* bytes of path that name the bucket; calls may correct this */
-    bool sees_oldest;  /* the url has DC_VERSION_OLDEST */
-    bool is_read_only; /* by its url */
-    bool wants_md5;    /* it has turned out to refuse SHA-256 checksums */
-    const char *waits; /* why a call is tried again later; "": none is */
-    int64_t ahead_s;   /* by which its clock is ahead of this one, as its last answer shows */
+    char *name;        /* The object name from the URL, or "" if the URL is a prefix. */
+    char *path;        /* The unescaped path of the prefix, ending in '/'. */
+    size_t top;        /* Length of the bucket component of `path`. Calls may correct it. */
+    bool sees_oldest;  /* The URL's query is DC_VERSION_OLDEST. */
+    bool is_read_only; /* The URL is of a form that cannot be written to. */
+    bool wants_md5;    /* The store has rejected SHA-256 checksums, so use MD5. */
+    const char *waits; /* Status text that explains a pending retry, or "". */
+    /* How far the store's clock is ahead of the local one, as of its last response. */
+    int64_t ahead_s;
 };
 
 struct dc_store_type {
-    const char *name; /* "a directory" */
-    size_t size;      /* of its struct */
+    const char *name; /* For messages, such as "a directory". */
+    size_t size;      /* Size of the type's store struct. */
     bool (*is_meant)(const struct dc_source_spec *spec);
-    int (*open)(struct dc_store *s, struct dc_err *err); /* close() follows either way */
+    /* close() is called even if this fails. */
+    int (*open)(struct dc_store *s, struct dc_err *err);
     void (*close)(struct dc_store *s);
 
-    /* A type that answers at once has these; NULL: it cannot do that. */
+    /* Handlers of a synchronous store. NULL marks an unsupported operation. */
     int (*run[DC_STORE_OPS])(struct dc_store_call *c, struct dc_err *err);
-    /* A type that answers from the loop has this, and calls dc_store_finish(). */
+    /*
+     * An asynchronous store implements this instead of `run`, and calls dc_store_finish() when
+     * done.
+     */
     void (*start)(struct dc_store_call *c);
-    void (*end)(struct dc_store_call *c); /* frees `own`, if that is set */
+    /* Frees the call's private data. Only called if there is any. */
+    void (*end)(struct dc_store_call *c);
 };
 
-/* DC_BAD_INPUT: the url. Nothing is asked yet. */
+/* Opens a store without sending any request. Fails with DC_BAD_INPUT if the URL is invalid. */
 int dc_store_open(const struct dc_store_access *access, struct dc_store **ret,
                   struct dc_err *err);
 int dc_store_open_as(const struct dc_store_type *type, const struct dc_store_access *access,
                      struct dc_store **ret, struct dc_err *err);
-void dc_store_close(struct dc_store **s); /* NULL in it is allowed */
+void dc_store_close(struct dc_store **s); /* *s may be NULL. */
 
-/* DC_PRECONDITION: the url is one for reading. */
+/* Fails with DC_PRECONDITION if the store's URL is read-only. */
 int dc_store_check_writable(const struct dc_store *s, struct dc_err *err);
 
-/* By the store's clock, in seconds since 1970. */
+/* Returns the current Unix time by the store's clock. */
 int64_t dc_store_now(const struct dc_store *s);
 
 /* --- Calls --- */
 
-/* One that is over may be started again: for the next page, or after a failure. */
+/* Starts a call. A finished call may be restarted, to get the next page or to retry. */
 void dc_store_start(struct dc_store_call *c);
-/* Over or not; `object` and `lock` stay. A zeroed one is allowed. */
+/*
+ * Releases a call, cancelling it if necessary. `object` and `lock` stay valid. Accepts a zeroed
+ * struct.
+ */
 void dc_store_end(struct dc_store_call *c);
 
-/* Turns the loop once, or waits until something happens. DC_CANCELLED: stopped() was true. */
+/*
+ * Runs one loop iteration, blocking for events if `waits` is set. Fails with DC_CANCELLED if
+ * stopped() returns true.
+ */
 int dc_store_step(struct dc_store *s, bool waits, struct dc_err *err);
 
-/* May make other calls. */
+/* Called for each listed entry. It may make other store calls. */
 typedef int dc_object_fn(void *arg, const struct dc_object *o, struct dc_err *err);
 
-/* Runs all pages of a call, and ends it. each: NULL, or hears of the entries. */
+/*
+ * Runs a call through all its pages, and then releases it. `each`, if not NULL, receives every
+ * entry.
+ */
 int dc_store_run(struct dc_store_call *c, dc_object_fn *each, void *arg, struct dc_err *err);
 
-/* For tidying up, also after a stop: one try of a few seconds, whatever becomes of it. */
+/*
+ * Runs a best-effort cleanup call, even after cancellation. Makes one attempt of at most a few
+ * seconds, and ignores the result.
+ */
 void dc_store_run_last(struct dc_store_call *c);
 
 /*
- * Notes in *oldest the last version with data that a page of LIST_VERSIONS has of c->name.
- * The order counts, since some stores give a version the date at which it was replaced.
- * True: no later page can have another one.
+ * Updates *oldest with the last data version of c->name in a page of DC_STORE_LIST_VERSIONS.
+ * Relies on the list order, because some stores date a version by when it was replaced. Returns
+ * true if no later page can contain an older version.
  */
 bool dc_store_note_oldest(const struct dc_store_call *c, struct dc_object *oldest);
 
-/* Adds the path of the call's folder, without "..". False: it is above the bucket. */
+/*
+ * Appends the path of the call's prefix, resolving "..". Returns false if it would leave the
+ * bucket.
+ */
 bool dc_store_add_folder(const struct dc_store_call *c, struct dc_buf *to);
 
-/* The path of the call's object, for messages; it lasts to the end of the block. */
+/*
+ * dc_store_show() returns the path of the call's object for messages. The string is valid until
+ * the end of the enclosing block.
+ */
 #define DC_STORE_SHOWN   160
 #define dc_store_show(c) dc_store_describe(c, (char[DC_STORE_SHOWN]){0})
 const char *dc_store_describe(const struct dc_store_call *c, char ret[DC_STORE_SHOWN]);
 
-/* --- For types --- */
+/* --- For store implementations --- */
 
-/* c->err says how it went. */
+/* Marks the call as finished, with its result in c->err. Runs the waker if `wakes` is set. */
 void dc_store_finish(struct dc_store_call *c, bool wakes);
 
-/* A zeroed entry with a copy of that name. NULL: out of memory. */
+/* Appends and returns a zeroed entry with a copy of name. Returns NULL if out of memory. */
 struct dc_object *dc_store_add_entry(struct dc_store_call *c, const char *name,
                                      struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* store/types.c - which type of store a url belongs to. */
+/* store/types.c - selects the store type for a URL. */
 #include <unistd.h>
 
 #include "base/num.h"

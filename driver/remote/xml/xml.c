@@ -77,7 +77,7 @@ static void on_start(void *arg, const char *name, const char **attributes)
     }
 }
 
-/* A DTD could declare entities that multiply the text. */
+/* Reject DTDs, whose entities could expand without bound. */
 static void on_doctype(void *arg, const char *name, const char *system_id,
                        const char *public_id, int has_subset)
 {
@@ -85,7 +85,10 @@ static void on_doctype(void *arg, const char *name, const char *system_id,
     stop_building(arg);
 }
 
-/* Amazon writes control characters of keys as references, which XML 1.0 forbids. */
+/*
+ * Finds a character reference to a control character. AWS uses these in keys, although XML 1.0
+ * forbids them.
+ */
 static const char *find_forbidden_reference(const char *text)
 {
     for (const char *at = text; (at = strchr(at, '&')); at++) {
@@ -100,7 +103,8 @@ static const char *find_forbidden_reference(const char *text)
 }
 
 /*
- * Such a reference stays in the text as it was written, so one odd key does not spoil a list.
+ * Passes forbidden character references through as literal text, so that one unusual key does
+ * not break a listing.
  */
 static bool feed_parser(XML_Parser parser, const char *text)
 {
@@ -124,7 +128,7 @@ struct dc_xml dc_xml_parse(const char *text)
     XML_SetElementHandler(b.parser, on_start, on_end);
     XML_SetCharacterDataHandler(b.parser, on_text);
     XML_SetStartDoctypeDeclHandler(b.parser, on_doctype);
-    /* Stores send blanks before a slow answer, to keep the connection. */
+    /* Skip the leading whitespace that stores send to keep a slow response alive. */
     const bool is_whole = feed_parser(b.parser, text + strspn(text, " \t\r\n"));
     XML_ParserFree(b.parser);
     return (struct dc_xml){b.root, is_whole && !b.has_failed};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* store/directory/directory.c - the type, and the calls that read or delete one file. */
+/* store/directory/directory.c - defines the directory store, and reads and deletes files. */
 #include "store/directory/directory.h"
 
 #include <errno.h>
@@ -50,7 +50,10 @@ static int pass_range(const struct dc_store_call *c, int fd, struct dc_err *err)
     return 0;
 }
 
-/* A look opens the file too, since only that makes an NFS client ask the server. */
+/*
+ * Opens the file even if only its metadata is wanted, because that makes an NFS client
+ * revalidate its cache.
+ */
 static int read_file(struct dc_store_call *c, struct dc_err *err)
 {
     const char *name;
@@ -66,7 +69,10 @@ static int read_file(struct dc_store_call *c, struct dc_err *err)
     return c->range ? pass_range(c, fd, err) : 0;
 }
 
-/* Each removal is flushed, so a backup loses its manifests before anything that they name. */
+/*
+ * Flushes each deletion, so that a backup's manifests disappear before the objects that they
+ * reference.
+ */
 static int delete_file(struct dc_store_call *c, struct dc_err *err)
 {
     dc_autobuf struct dc_buf folder = DC_BUF(PATH_MAX);
@@ -75,20 +81,21 @@ static int delete_file(struct dc_store_call *c, struct dc_err *err)
 
     if (dir < 0 || unlinkat(dir, name, 0) != 0 || dc_dir_sync(dir, &(struct dc_err){0}) != 0)
         return errno == ENOENT ? 0 : directory_fail(c, "delete", err);
+    /* Like a bucket prefix, the directory disappears with its last object. */
     if (c->folder[0] && dc_store_add_folder(c, &folder) && folder.data)
-        (void)rmdir(folder.data); /* as in a bucket, a folder goes with its last object */
+        (void)rmdir(folder.data);
     return 0;
 }
 
-/* --- The type --- */
+/* --- The store type --- */
 
-/* By the kind and never by the url, since an agent's users write urls. */
+/* Decide by the source kind, never by the URL, which an agent receives from untrusted users. */
 static bool names_path(const struct dc_source_spec *spec)
 {
     return dc_source_has(spec, DC_TRAIT_PATH);
 }
 
-/* As realpath(3), of a path whose last parts need not exist; with a slash at the end. */
+/* Like realpath(3), but the last components need not exist. The result ends with a slash. */
 static char *resolve_folder(char *path)
 {
     dc_autofree char *real = realpath(path, NULL);

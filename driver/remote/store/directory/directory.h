@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * store/directory/directory.h - a directory as a store, on a disk or a share.
+ * store/directory/directory.h - an object store backed by a local or network directory.
  *
- * An object is a file, as tools that copy buckets make it. It is written under another name,
- * flushed and renamed, so it appears whole or not at all. There are no versions and no locks.
+ * Each object is a file, in the layout that tools for copying buckets produce. It is written
+ * under a temporary name, flushed and renamed, so it appears atomically. Versions and object
+ * locks are not supported.
  */
 #pragma once
 #include <stdbool.h>
@@ -15,32 +16,35 @@
 
 extern const struct dc_store_type dc_store_directory;
 
-/* Whether a word of the command line is surely a path, and not a url with a mistake. */
+/* Returns whether a command-line argument is clearly a path rather than a mistyped URL. */
 bool dc_directory_is_named(const char *word);
 
-/* --- For its own files --- */
+/* --- Internal to this store --- */
 
-/* Begins the names of unfinished files, which are no objects. */
+/* Name prefix of temporary files, which are not listed as objects. */
 #define DIRECTORY_UNFINISHED ".decant-upload."
 
 struct directory_store {
     struct dc_store base;
-    int upload; /* the unfinished file that it has locked; -1: none */
+    int upload; /* Descriptor of the locked temporary file of the current upload, or -1. */
     char upload_id[64];
-    bool is_blank; /* no earlier push has written to that file */
+    bool is_blank; /* The upload's file is new, so its unwritten ranges read as zeros. */
 };
 
-/* paths.c. Always -1, with the reason of errno. */
+/* Sets *err from errno and returns -1. */
 int directory_fail(const struct dc_store_call *c, const char *doing, struct dc_err *err);
-/* The folder of the call's object, and in *ret_name its name there; -1: see errno. */
+/*
+ * Opens the directory that contains the call's object, and sets *ret_name to its file name.
+ * Returns the descriptor, or -1 with errno set.
+ */
 int directory_open_folder(const struct dc_store_call *c, bool creates, const char **ret_name);
 void directory_describe(const struct stat *st, struct dc_object *ret);
 
-/* list.c */
+/* Implemented in list.c. */
 int directory_list(struct dc_store_call *c, struct dc_err *err);
 void directory_end_list(struct dc_store_call *c);
 
-/* write.c */
+/* Implemented in write.c. */
 int directory_write(struct dc_store_call *c, struct dc_err *err);
 int directory_list_uploads(struct dc_store_call *c, struct dc_err *err);
 int directory_list_parts(struct dc_store_call *c, struct dc_err *err);

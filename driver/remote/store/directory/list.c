@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* store/directory/list.c - walks the folders, a page at a time. Links are followed. */
+/* store/directory/list.c - lists a directory tree one page at a time, following symlinks. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -18,14 +18,17 @@
 
 enum { PAGE_NAMES = 1000 };
 
-/* A folder that is being read. The `own` of a call is the deepest one. */
+/*
+ * One level in the stack of directories being listed. The call's private data points to the
+ * deepest level.
+ */
 struct level {
     struct level *above;
     int fd;
     struct stat st;
     struct dirent **names;
     int n, next;
-    char path[]; /* below the call's folder */
+    char path[]; /* Relative to the directory that the call lists. */
 };
 
 static void leave_folder(struct dc_store_call *c)
@@ -60,7 +63,10 @@ static int fail_to_list(const struct dc_store_call *c, const char *path, struct 
     return directory_fail(&part, "list all of", err);
 }
 
-/* Takes fd, where -1 has its reason in errno. A folder that is gone has no objects. */
+/*
+ * Pushes a directory onto the stack, taking ownership of fd. If fd is -1, reports errno, except
+ * that a missing directory counts as empty.
+ */
 static int enter_folder(struct dc_store_call *c, int fd, const char *path, size_t len,
                         struct dc_err *err)
 {
@@ -80,7 +86,7 @@ static int enter_folder(struct dc_store_call *c, int fd, const char *path, size_
     return l->n >= 0 ? 0 : fail_to_list(c, path, err);
 }
 
-/* A link may lead back up. */
+/* Detects a symlink loop: returns whether the directory is already on the stack. */
 static bool is_being_read(const struct level *l, const struct stat *st)
 {
     while (l && (l->st.st_dev != st->st_dev || l->st.st_ino != st->st_ino))

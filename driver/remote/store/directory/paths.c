@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* store/directory/paths.c - from the name of an object to its folder, and from a file back. */
+/*
+ * store/directory/paths.c - maps object names to directories, and file metadata to object
+ * metadata.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -20,7 +23,8 @@
 int directory_fail(const struct dc_store_call *c, const char *doing, struct dc_err *err)
 {
     const int sys = errno;
-    enum dc_err_kind kind = DC_REMOTE; /* DC_DEVICE would blame the disk that is pushed */
+    /* DC_DEVICE would wrongly blame the disk being backed up. */
+    enum dc_err_kind kind = DC_REMOTE;
 
     if (sys == ENOENT || sys == ENOTDIR)
         kind = DC_NOT_FOUND;
@@ -32,7 +36,8 @@ int directory_fail(const struct dc_store_call *c, const char *doing, struct dc_e
 }
 
 /*
- * path ends with a slash, and is cut meanwhile. Each new name is flushed in the folder above.
+ * Opens a directory, creating it and its parents durably if needed. path must end with a slash,
+ * and is modified temporarily.
  */
 static int make_folder(char *path)
 {

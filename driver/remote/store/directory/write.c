@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * store/directory/write.c - unfinished file -> parts at their offsets -> flush -> rename.
+ * store/directory/write.c - writes parts into a temporary file at their offsets, then flushes
+ * and renames it.
  *
- * The ID of an upload is the name of its file, with a hash of the object's name. A lock on that
- * file keeps a second push from going on with it while the first one runs.
+ * The upload ID is the temporary file's name, which includes a hash of the object name. A lock
+ * on the file stops a second push from resuming an upload that is still running.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -35,7 +36,7 @@ static struct directory_store *store_of(const struct dc_store_call *c)
     return dc_container_of(c->store, struct directory_store, base);
 }
 
-/* --- Unfinished files --- */
+/* --- Temporary files --- */
 
 static int make_prefix(const char *name, char ret[PREFIX_SIZE], struct dc_err *err)
 {
@@ -47,7 +48,7 @@ static int make_prefix(const char *name, char ret[PREFIX_SIZE], struct dc_err *e
     return 0;
 }
 
-/* Its descriptor, or -1. */
+/* Creates and locks a temporary file. Returns its descriptor, or -1. */
 static int create_unfinished(const struct dc_store_call *c, char ret_id[64], struct dc_err *err)
 {
     const char *name;
@@ -67,11 +68,15 @@ static int create_unfinished(const struct dc_store_call *c, char ret_id[64], str
     const int fd = openat(dir, ret_id, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)
         return directory_fail(c, "create", err);
-    (void)flock(fd, LOCK_EX | LOCK_NB); /* where there are no locks, nobody takes it over */
+    /* If locks are unsupported, no other push can resume this file either. */
+    (void)flock(fd, LOCK_EX | LOCK_NB);
     return fd;
 }
 
-/* One that nobody writes; -1: see errno. */
+/*
+ * Opens and locks a temporary file that is not in use. Returns the descriptor, or -1 with errno
+ * set.
+ */
 static int lock_unfinished(int dir, const char *id)
 {
     dc_autoclose int fd = openat(dir, id, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
@@ -80,7 +85,8 @@ static int lock_unfinished(int dir, const char *id)
 }
 
 struct search {
-    struct dc_store_call *call; /* that lists them; NULL: those that were left are removed */
+    /* The call that lists the temporary files, or NULL to delete abandoned ones. */
+    struct dc_store_call *call;
     int dir;
     char prefix[PREFIX_SIZE];
 };
@@ -110,7 +116,7 @@ static int search_unfinished(struct search *s, const char *name, struct dc_err *
                : -1;
 }
 
-/* NFS has no RENAME_NOREPLACE, and FAT no links. */
+/* Tries two methods, because NFS lacks RENAME_NOREPLACE and FAT lacks hard links. */
 static int rename_if_absent(const struct dc_store_call *c, int dir, const char *id,
                             const char *name, struct dc_err *err)
 {
@@ -122,7 +128,8 @@ static int rename_if_absent(const struct dc_store_call *c, int dir, const char *
 }
 
 /*
- * The file is gone afterwards, since one whose flush has failed may read as good from memory.
+ * Flushes the temporary file and renames it. The file is deleted on failure, because after a
+ * failed flush the page cache could still make it look intact.
  */
 static int publish_file(struct dc_store_call *c, int *fd, const char *id, struct dc_err *err)
 {
@@ -138,8 +145,9 @@ static int publish_file(struct dc_store_call *c, int *fd, const char *id, struct
     (void)unlinkat(dir, id, 0);
     if (err->kind != DC_OK)
         return -1;
-    (void)posix_fadvise(*fd, 0, 0, POSIX_FADV_DONTNEED); /* so that a read back is one */
-    dc_fd_close(fd); /* file servers may set the date once more */
+    /* Drop cached pages, so that verification reads from the storage. */
+    (void)posix_fadvise(*fd, 0, 0, POSIX_FADV_DONTNEED);
+    dc_fd_close(fd); /* Close before stat, since file servers may update the mtime on close. */
     if (dc_dir_sync(dir, &(struct dc_err){0}) != 0 || fstatat(dir, name, &st, 0) != 0)
         return directory_fail(c, "flush", err);
     directory_describe(&st, &c->object);
@@ -187,7 +195,7 @@ int directory_begin(struct dc_store_call *c, struct dc_err *err)
     return c->upload->id ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "upload");
 }
 
-/* The descriptor of the call's upload, which the store keeps; or -1. */
+/* Returns the descriptor of the upload's file, which the store owns, or -1. */
 static int take_upload(const struct dc_store_call *c, struct dc_err *err)
 {
     struct directory_store *s = store_of(c);
@@ -210,7 +218,9 @@ static void free_digest(struct dc_digest **d)
     dc_digest_free(*d);
 }
 
-/* A page is one part, as the file has it. A part that was never written reads as zeros. */
+/*
+ * Each page reports one part, hashed from the file's contents. Unwritten parts read as zeros.
+ */
 int directory_list_parts(struct dc_store_call *c, struct dc_err *err)
 {
     DC_AUTO(free_digest) struct dc_digest *digest = NULL;
@@ -255,7 +265,8 @@ int directory_write_part(struct dc_store_call *c, struct dc_err *err)
         if (made && body->stream->read(body->stream, at, made, len, &len, err) != 0)
             return -1;
         /*
-         * Zeros stay a hole, but for the last byte, by which the file shows the part's length.
+         * Leave zeros as a hole, but write the part's last byte so that the file size covers
+         * the part.
          */
         const bool is_hole = store_of(c)->is_blank && dc_all_zero(piece, len);
         const size_t n = is_hole ? at + len == body->len : len;

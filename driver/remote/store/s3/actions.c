@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* store/s3/actions.c - the calls about one object and about locks, and the table of all. */
+/*
+ * store/s3/actions.c - the S3 actions for single objects and Object Lock, and the table of all
+ * actions.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
@@ -132,8 +135,9 @@ static int take_retention(struct s3_call *s, struct dc_err *err)
 }
 
 /*
- * Of a version without a lock, Ceph and SeaweedFS say what Amazon says of a bucket without
- * Object Lock. InvalidRequest is Amazon's answer for any version in such a bucket.
+ * Treats "no lock" errors as success. For an unlocked version, Ceph and SeaweedFS return the
+ * error that AWS uses for a bucket without Object Lock. AWS returns InvalidRequest for any
+ * version in such a bucket.
  */
 static void excuse_retention(struct s3_call *s, struct dc_err *err)
 {
@@ -205,7 +209,7 @@ static const struct s3_action get_hold = {
     .excuse = excuse_hold,
 };
 
-/* --- All --- */
+/* --- Mapping operations to actions --- */
 
 const struct s3_action *s3_choose_action(const struct s3_call *s)
 {

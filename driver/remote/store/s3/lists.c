@@ -23,9 +23,9 @@
 #include "store/store.h"
 #include "xml/xml.h"
 
-/* A list that goes on and on comes to an end. */
+/* Guards against a listing that never ends. */
 #define PAGES_MAX 1000000u
-/* Stores send 1,000. */
+/* Limit on entries per page. Stores normally send 1,000. */
 #define ENTRIES_MAX 20000u
 
 static void add_prefix(const struct s3_call *s, struct dc_buf *query)
@@ -42,7 +42,7 @@ static int refuse_list(const struct s3_call *s, struct dc_err *err)
                    dc_store_show(s->call));
 }
 
-/* NULL: see *err. */
+/* Adds a listed key to the call's entries. Returns NULL and sets *err on failure. */
 static struct dc_object *add_key(struct s3_call *s, const char *key, struct dc_err *err)
 {
     const char *folder = s3_folder_key(s);
@@ -53,7 +53,7 @@ static struct dc_object *add_key(struct s3_call *s, const char *key, struct dc_e
     return NULL;
 }
 
-/* A text that is cut would be another one. */
+/* Copies text, or "" if it does not fit, because a truncated value would be wrong. */
 static void copy_whole(char *to, size_t size, const char *text)
 {
     (void)snprintf(to, size, "%s", strlen(text) < size ? text : "");
@@ -90,7 +90,7 @@ static bool is_last_page(const struct s3_call *s)
 
 /* --- Objects and versions --- */
 
-/* From malloc; NULL: it is no key. */
+/* Returns the decoded, malloc'ed key, or NULL if it is invalid or memory runs out. */
 static char *decode_key(const char *text, bool is_escaped)
 {
     dc_autofree char *key = strdup(text);
@@ -193,7 +193,7 @@ static int take_versions(struct s3_call *s, struct dc_err *err)
                      dc_xml_text(s->answer.root, "NextVersionIdMarker"), err);
 }
 
-/* Cloudflare R2 and Garage have no versions. */
+/* Cloudflare R2 and Garage do not support versioning. */
 static void excuse_versions(struct s3_call *s, struct dc_err *err)
 {
     if (s->http.status == S3_NOT_IMPLEMENTED)
@@ -210,7 +210,7 @@ const struct s3_action s3_list_versions = {
     .take = take_versions,
 };
 
-/* --- Uploads. Those to the name itself come first, so one page is enough. --- */
+/* --- Uploads. Those for the exact key sort first, so one page is enough. --- */
 
 static void add_uploads_query(const struct s3_call *s, struct dc_buf *query)
 {

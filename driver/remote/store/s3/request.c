@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* store/s3/request.c - the HTTP request of a call, and what is wrong with an answer. */
+/* store/s3/request.c - builds S3 requests and interprets error responses. */
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -26,7 +26,7 @@
 #include "xml/xml.h"
 
 #define URL_MAX    (32 * DC_KIB)
-#define BODY_MAX   (4 * DC_MIB) /* the list of 10,000 parts */
+#define BODY_MAX   (4 * DC_MIB) /* Large enough to list 10,000 parts. */
 #define ENCRYPTION "x-amz-server-side-encryption"
 
 enum { OWN_HEADERS = 8, SOURCE_REDIRECTS = 10, SOURCE_STALL_S = 30 };
@@ -56,7 +56,8 @@ bool s3_has_code(const struct s3_call *s, const char *code)
 
 bool s3_escape_version(const char *id, char ret[DC_VERSION_SIZE])
 {
-    dc_autobuf struct dc_buf text = DC_BUF(DC_VERSION_SIZE - 2); /* a longer one may be cut */
+    /* Reject IDs long enough to have been truncated. */
+    dc_autobuf struct dc_buf text = DC_BUF(DC_VERSION_SIZE - 2);
 
     ret[0] = '\0';
     if (!id[0] || !dc_buf_add_escaped(&text, id, ""))
@@ -65,7 +66,7 @@ bool s3_escape_version(const char *id, char ret[DC_VERSION_SIZE])
     return true;
 }
 
-/* --- What is asked --- */
+/* --- Requests --- */
 
 static void add_path(const struct s3_call *s, struct dc_buf *path)
 {
@@ -106,7 +107,10 @@ static int set_body(struct s3_call *s, struct dc_http_spec *ask, struct dc_err *
     return 0;
 }
 
-/* Without an MD5 the signature covers the body, by its SHA-256. */
+/*
+ * Builds the Content-MD5 header if the MD5 is available. Otherwise the body is still protected
+ * by the SHA-256 in the signature.
+ */
 static int make_md5_header(struct s3_call *s, struct dc_err *err)
 {
     char md5[DC_DIGEST_TEXT], sum[DC_MD5_BASE64];
@@ -141,7 +145,10 @@ static int make_checksum_header(struct s3_call *s, struct dc_err *err)
     return 0;
 }
 
-/* Stores refuse the choice of their own encryption in any request that creates no object. */
+/*
+ * Matches the server-side encryption headers, other than SSE-C, which stores reject unless the
+ * request creates an object.
+ */
 static bool is_for_creating(const char *header)
 {
     return strncasecmp(header, ENCRYPTION, strlen(ENCRYPTION)) == 0 &&
@@ -161,7 +168,7 @@ static void add_own_headers(struct s3_call *s, const char **next)
         *next++ = "Content-Type: application/xml";
     if (s->checksum[0])
         *next++ = s->checksum;
-    /* Google's store answers 411 without it. */
+    /* Google responds with 411 if Content-Length is missing. */
     if ((s->action->flags & S3_CREATES) && s->http.len == 0)
         *next++ = "Content-Length: 0";
     if ((s->action->flags & S3_CREATES) && c->lock.until_s > 0) {
@@ -224,9 +231,9 @@ int s3_address(struct dc_call *http, struct dc_http_spec *ask, struct dc_err *er
     return dc_bucket_address(&s->store->bucket, to, &s->request, ask, err);
 }
 
-/* --- What is answered --- */
+/* --- Responses --- */
 
-/* Bytes that were damaged on the way are sent again. */
+/* Returns whether the body was corrupted in transit, in which case it is sent again. */
 static bool is_damage(const struct s3_call *s)
 {
     return s3_has_code(s, "BadDigest") || s3_has_code(s, "XAmzContentSHA256Mismatch") ||
@@ -234,12 +241,13 @@ static bool is_damage(const struct s3_call *s)
 }
 
 /*
- * Cloudflare R2 answers 501 to SHA-256 on parts, and others 400 with the header's name; so does
- * Amazon in an upload that was begun without it. A 501 may also be meant for the condition.
+ * Returns whether the store rejected the SHA-256 checksum header. Cloudflare R2 responds with
+ * 501 for parts. Others respond with a 400 that names the header, as AWS does if the upload was
+ * started without it. A 501 may instead refer to If-None-Match.
  */
 static bool refuses_sha256(const struct s3_call *s)
 {
-    /* Not our text: the store's, which has no code for this. */
+    /* Not our text: stores have no error code for this, so match their message. */
     const bool names_it = strcasestr(s->refusal.message, "checksum");
 
     if (!s->has_sha256 || is_damage(s))
@@ -272,7 +280,7 @@ static void explain_status(const struct s3_call *s, struct dc_err *err)
 
     if (status == 401 || status == 403)
         explain_denial(s, err);
-    else if (status == 404 && s->call->op == DC_STORE_LOOK) /* whose answer has no body */
+    else if (status == 404 && s->call->op == DC_STORE_LOOK) /* HEAD has no error body. */
         (void)dc_fail(err, DC_NOT_FOUND, 0, "%s: the bucket has no such object",
                       dc_store_show(s->call));
     else if (passes)
@@ -333,7 +341,7 @@ static bool proves_success(const struct s3_call *s)
            (s->answer.is_whole && dc_xml_is(s->answer.root, a->document));
 }
 
-/* "200 OK" may come before the store has tried, and an error or nothing may follow it. */
+/* A store may send "200 OK" before doing the work, followed by an error or an empty body. */
 int s3_check_answer(struct dc_call *http, struct dc_err *err)
 {
     struct s3_call *s = call_of(http);
@@ -357,7 +365,7 @@ int s3_check_answer(struct dc_call *http, struct dc_err *err)
                        "%s: the server's answer is not the list of the folder; expected a url "
                        "like https://ENDPOINT/BUCKET/FOLDER/",
                        name);
-    /* A push does without a list of uploads. */
+    /* Do not retry listing uploads, since a push can proceed without the list. */
     return dc_fail(err, s->call->op == DC_STORE_LIST_UPLOADS ? DC_UNSUPPORTED : DC_REMOTE, 0,
                    "%s: the store's answer is empty or cut; expected %s. Try again", name,
                    s->action->document ? s->action->document : "an ETag");
@@ -377,7 +385,10 @@ int s3_take_head(struct s3_call *s, struct dc_err *err)
     memcpy(o->checksum, http->sha256, sizeof o->checksum);
     if (strptime(http->modified, "%a, %d %b %Y %H:%M:%S", &date))
         o->modified_ms = (int64_t)timegm(&date) * 1000;
-    /* "null" is of an object that was written without versions: the next write replaces it. */
+    /*
+     * Ignore the version ID "null". It marks an unversioned object, which the next write
+     * replaces.
+     */
     (void)s3_escape_version(strcmp(http->version, "null") == 0 ? "" : http->version,
                             o->version);
     return 0;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* store/s3/s3.c - a call: [Google's token] -> request -> [the bucket elsewhere] -> answer. */
+/*
+ * store/s3/s3.c - runs a store call: fetches a Google token if needed, sends the request, and
+ * retries if the bucket name may be in the host instead of the path.
+ */
 #include "store/s3/s3.h"
 
 #include <stdlib.h>
@@ -20,9 +23,12 @@ static struct s3_store *store_of(struct dc_store *s)
     return dc_container_of(s, struct s3_store, base);
 }
 
-/* --- Where the bucket is: https://ENDPOINT/BUCKET/KEY, or https://BUCKET.ENDPOINT/KEY --- */
+/* --- Detecting the URL style: ENDPOINT/BUCKET/KEY or BUCKET.ENDPOINT/KEY --- */
 
-/* Whether the store may have taken what was meant as the bucket for a key. */
+/*
+ * Returns whether the error suggests a virtual-hosted URL, in which the presumed bucket name is
+ * really part of the key.
+ */
 static bool may_be_in_host(const struct s3_call *s, const struct dc_err *err)
 {
     const struct s3_store *store = s->store;
@@ -30,9 +36,10 @@ static bool may_be_in_host(const struct s3_call *s, const struct dc_err *err)
     if (s->action->flags != S3_OF_BUCKET || store->has_found_bucket || store->base.top == 0 ||
         store->bucket.url.bucket || s->http.status == 0 || s3_has_code(s, "NoSuchBucket"))
         return false;
-    if (s->call->op == DC_STORE_LIST_UPLOADS) /* stores answer that in every way for a key */
+    /* Stores return all sorts of errors when asked to list uploads on a key. */
+    if (s->call->op == DC_STORE_LIST_UPLOADS)
         return !dc_call_may_pass(&s->http);
-    /* Versity says that a key cannot have a list. */
+    /* Versity responds with InvalidRequest to a listing request on a key. */
     return err->kind == DC_NOT_FOUND ||
            (s->action->document && s3_has_code(s, "InvalidRequest"));
 }
@@ -46,7 +53,9 @@ static void guess_host(struct s3_call *s, const struct dc_err *err)
     s->store->base.top = 0;
 }
 
-/* After a wrong guess the first answer counts, whatever was said of the second. */
+/*
+ * If the virtual-hosted retry failed too, restores the previous state and the original error.
+ */
 static void judge_guess(struct s3_call *s, struct dc_err *err)
 {
     if (s->before_guess.top > 0 && !s->store->has_found_bucket) {
@@ -61,7 +70,7 @@ static void judge_guess(struct s3_call *s, struct dc_err *err)
 
 static void send_call(struct s3_call *s, bool wakes);
 
-/* True: another request follows. */
+/* Processes a response. Returns true if another request must follow. */
 static bool take_answer(struct s3_call *s, struct dc_err *err)
 {
     const struct s3_action *action = s->action;

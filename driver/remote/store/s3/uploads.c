@@ -26,7 +26,7 @@ const struct s3_action s3_abort = {
     .add_query = add_upload_id,
 };
 
-/* --- The parts that are there. The call's `part` is the last one of the page before. --- */
+/* --- ListParts. The call's `part` is the last part number of the previous page. --- */
 
 static void add_parts_query(const struct s3_call *s, struct dc_buf *query)
 {
@@ -44,7 +44,7 @@ static int take_listed_part(struct dc_multipart *u, const struct dc_xml_element 
     if (!e->is_whole || !dc_xml_child(e, "ETag") ||
         !dc_parse_u64(dc_xml_text(e, "PartNumber"), &number) ||
         !dc_parse_u64(dc_xml_text(e, "Size"), &bytes))
-        return 0; /* it is sent again */
+        return 0; /* Ignore a malformed entry, so that the part is uploaded again. */
     if (!dc_sha256_from_base64(dc_xml_text(e, "ChecksumSHA256"), digest))
         digest[0] = '\0';
     return dc_multipart_set_part(u, number, bytes, dc_xml_text(e, "ETag"), digest, err);
@@ -77,7 +77,7 @@ const struct s3_action s3_list_parts = {
     .take = take_parts,
 };
 
-/* --- The start, and a part --- */
+/* --- CreateMultipartUpload and UploadPart --- */
 
 static void add_begin_query(const struct s3_call *s, struct dc_buf *query)
 {
@@ -133,9 +133,12 @@ const struct s3_action s3_part = {
     .take = take_sent_part,
 };
 
-/* --- The end --- */
+/* --- CompleteMultipartUpload --- */
 
-/* What a store says of an object of these parts: the checksum of theirs, and their number. */
+/*
+ * Returns whether checksum is the composite checksum of the first n parts: the SHA-256 of their
+ * checksums, followed by "-n".
+ */
 static bool is_checksum_of(const char *checksum, const struct dc_multipart *u, unsigned n)
 {
     dc_autobuf struct dc_buf all = DC_BUF(DC_PARTS_MAX * DC_SHA256_BYTES);
@@ -153,7 +156,10 @@ static bool is_checksum_of(const char *checksum, const struct dc_multipart *u, u
     return strcmp(checksum, wanted) == 0;
 }
 
-/* The usual ETag is made in the same way, of MD5s. */
+/*
+ * Returns whether etag is the usual multipart ETag: the MD5 of the parts' MD5s, followed by
+ * "-n".
+ */
 static bool is_etag_of(const char *etag, const struct dc_multipart *u, unsigned n)
 {
     dc_autobuf struct dc_buf all = DC_BUF(DC_PARTS_MAX * DC_MD5_BYTES + 1);
@@ -184,7 +190,10 @@ static int take_completed_object(struct s3_call *s, struct dc_err *err)
                    dc_store_show(c));
 }
 
-/* If the answer to an earlier try was lost, the upload may have become the object. */
+/*
+ * NoSuchUpload on a retry may mean that an earlier attempt succeeded but its response was lost.
+ * Check the object with HEAD.
+ */
 static void excuse_lost_upload(struct s3_call *s, struct dc_err *err)
 {
     static const struct s3_action look = {
