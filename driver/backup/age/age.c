@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* age/age.c - write and read files in the age format. */
+/* age/age.c - encrypts and decrypts files in the age format. */
 #include "age/age.h"
 
 #include <assert.h>
@@ -54,17 +54,18 @@ int dc_age_seal_chunk(const struct dc_age_payload *p, uint64_t number, bool is_l
 /* --- Read --- */
 
 struct dc_age_reader {
-    struct dc_age_keys keys; /* until the header is read */
+    struct dc_age_keys keys; /* Wiped once the header has been read. */
     enum dc_age_kind kind;
     unsigned identity;
-    struct dc_age_payload payload; /* start 0: the header is not read yet */
-    uint64_t file_size;            /* of a range; 0: the file is read to its end */
-    struct dc_age_range wanted;    /* of the plain bytes */
-    uint64_t chunk;                /* that comes next */
-    bool has_all;                  /* no other one is to come */
-    size_t have;                   /* bytes in sealed */
-    size_t plain_at, plain_end;    /* those of plain that are still to be taken */
-    uint8_t sealed[DC_AGE_SEALED]; /* first the header, which thus has a limit */
+    struct dc_age_payload payload; /* payload.start is 0 until the header has been read. */
+    uint64_t file_size;            /* Set for a range reader, 0 for a whole-file reader. */
+    struct dc_age_range wanted;    /* The plaintext range to return. */
+    uint64_t chunk;                /* Number of the next chunk. */
+    bool has_all;                  /* No more chunks are expected. */
+    size_t have;                   /* Bytes buffered in `sealed`. */
+    size_t plain_at, plain_end;    /* The part of `plain` that has not been taken yet. */
+    /* Also buffers the header, which limits the header's size. */
+    uint8_t sealed[DC_AGE_SEALED];
     uint8_t plain[DC_AGE_CHUNK];
 };
 
@@ -152,7 +153,10 @@ static int decrypt_chunk(struct dc_age_reader *r, bool is_last, bool *ret_authen
                           ret_authentic, err);
 }
 
-/* Of a stream, only its tag tells whether a full chunk is the last. */
+/*
+ * Decrypts the buffered chunk. If the file size is unknown, a full chunk may or may not be the
+ * last, so try both nonces.
+ */
 static int open_chunk(struct dc_age_reader *r, struct dc_err *err)
 {
     const uint64_t first = r->chunk * DC_AGE_CHUNK, len = r->have - DC_AGE_TAG;
@@ -209,7 +213,7 @@ int dc_age_reader_end(struct dc_age_reader *r, struct dc_err *err)
 {
     if (r->has_all)
         return 0;
-    /* Only the chunk of an empty file is empty. */
+    /* Only an empty file may have an empty chunk. */
     if (r->payload.start == 0 || r->file_size > 0 || r->have < DC_AGE_TAG + (r->chunk > 0u))
         return dc_fail(err, DC_CORRUPT, 0, "the encrypted file ends too early");
     return open_chunk(r, err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* age/header.c - the header of an age file, and the nonce behind it. */
+/* age/header.c - writes and parses the header of an age file. */
 #include "age/header.h"
 
 #include <assert.h>
@@ -18,7 +18,7 @@ enum { FILE_KEY = 16, NONCE = 16, KEY_DIGITS = 43, COLUMNS = 64, WORDS = 3 };
 static const char *const kinds[] = {
     [DC_AGE_VOLUME] = "volume", [DC_AGE_INDEX] = "index", [DC_AGE_TEXT] = "text"};
 
-/* What must not stay on the stack. */
+/* Key material, grouped so that it can be wiped from the stack. */
 struct secrets {
     uint8_t file_key[FILE_KEY], ephemeral[DC_AGE_KEY], shared[DC_AGE_KEY], derived[DC_AGE_KEY];
 };
@@ -28,7 +28,7 @@ static void wipe_secrets(struct secrets *s)
     explicit_bzero(s, sizeof *s);
 }
 
-/* Into s->derived, of s->shared. */
+/* Derives the key that wraps the file key from s->shared, into s->derived. */
 static int derive_wrap_key(struct secrets *s, const uint8_t share[DC_AGE_KEY],
                            const struct dc_age_identity *id, struct dc_err *err)
 {
@@ -64,7 +64,7 @@ static int make_mac(struct secrets *s, const void *header, size_t len, uint8_t r
 
 /* --- Write --- */
 
-/* Without padding, as all base64 here. Returns ret. */
+/* Encodes a key as unpadded base64, as age requires. Returns ret. */
 static const char *encode_key(const uint8_t key[DC_AGE_KEY], char ret[KEY_DIGITS + 1])
 {
     for (unsigned i = 0; i < KEY_DIGITS; i++) {
@@ -118,9 +118,9 @@ struct text {
 };
 
 struct stanza {
-    struct text words[WORDS]; /* the first of its arguments */
+    struct text words[WORDS]; /* The stanza's first few arguments. */
     size_t n_words;
-    struct text body; /* its first line */
+    struct text body; /* The first line of the stanza's body. */
 };
 
 static bool is_word(struct text t, const char *word)
@@ -128,7 +128,7 @@ static bool is_word(struct text t, const char *word)
     return t.at && t.len == strlen(word) && memcmp(t.at, word, t.len) == 0;
 }
 
-/* 0 to 63; -1: it is none. */
+/* Returns the value of a base64 digit, or -1 if c is not one. */
 static int find_digit(char c)
 {
     static const char digits[] = BASE64;
@@ -137,7 +137,7 @@ static int find_digit(char c)
     return found ? (int)(found - digits) : -1;
 }
 
-/* Canonical: the bits that make no whole byte are zero. */
+/* Returns whether t is canonical unpadded base64, whose unused trailing bits are zero. */
 static bool is_base64(struct text t)
 {
     for (size_t i = 0; i < t.len; i++)
@@ -164,7 +164,10 @@ static bool decode_key(struct text t, uint8_t ret[DC_AGE_KEY])
     return true;
 }
 
-/* Up to the next such character, or to the end; *rest begins behind that. */
+/*
+ * Returns the text before the next `end` character, or all of it, and advances *rest past that
+ * character.
+ */
 static struct text cut_at(struct text *rest, char end)
 {
     const char *found = memchr(rest->at, end, rest->len);
@@ -193,7 +196,7 @@ static bool take_arguments(struct text line, struct stanza *ret)
     return ret->n_words > 0;
 }
 
-/* rest has whole lines. */
+/* Parses one stanza and advances *rest, which must contain whole lines. */
 static bool take_stanza(struct text *rest, struct stanza *ret)
 {
     *ret = (struct stanza){0};
@@ -217,8 +220,9 @@ static bool take_stanza(struct text *rest, struct stanza *ret)
 struct opening {
     const struct dc_age_keys *keys;
     struct secrets secrets;
-    const struct dc_age_identity *identity; /* that has unwrapped the file key; NULL: none */
-    struct stanza writer;                   /* zeroed: there is none */
+    /* The identity that unwrapped the file key, or NULL. */
+    const struct dc_age_identity *identity;
+    struct stanza writer; /* The decant.dev/writer stanza, zeroed if absent. */
 };
 
 static void wipe_opening(struct opening *o)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* age/keys.c - the keys of encrypted backups: X25519 identities, as age-keygen writes them. */
+/* age/keys.c - parses X25519 identities in age-keygen's format. */
 #include "age/keys.h"
 
 #include <ctype.h>
@@ -41,7 +41,7 @@ static uint32_t check_prefix(void)
     return check;
 }
 
-/* What follows the prefix and its '1'. */
+/* Decodes and verifies the Bech32 digits that follow "AGE-SECRET-KEY-1". */
 static bool decode_secret(const char *digits, size_t len, uint8_t ret[DC_AGE_KEY])
 {
     uint32_t check = check_prefix(), bits = 0;
@@ -118,8 +118,8 @@ int dc_age_keys_parse(const char *text, struct dc_age_keys *ret, struct dc_err *
 {
     ret->n = 0;
     for (unsigned number = 1; *text; number++) {
-        if (dc_starts_with(text,
-                           BYTE_ORDER_MARK)) /* also further down, of files that were joined */
+        /* Concatenated files may have a byte-order mark on any line. */
+        if (dc_starts_with(text, BYTE_ORDER_MARK))
             text += strlen(BYTE_ORDER_MARK);
         const char *line = text + strspn(text, BLANKS);
         size_t len = strcspn(line, "\n");
@@ -184,8 +184,8 @@ int dc_age_sum_key_make(const struct dc_age_identity *id, struct dc_age_sum_key 
 }
 
 /*
- * A universal hash, then a pseudorandom function: several times as fast as SHA-256. The key of Poly1305 may serve any
- * number of texts here, as none of its tags is ever shown.
+ * Poly1305 followed by HMAC is several times faster than SHA-256. Reusing the Poly1305 key is
+ * safe here because its tags are never revealed.
  */
 int dc_age_sum(const struct dc_age_sum_key *key, const void *data, size_t len,
                uint8_t ret[DC_AGE_KEY], struct dc_err *err)

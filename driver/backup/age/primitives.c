@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* age/primitives.c - what age needs of OpenSSL. */
+/* age/primitives.c - wrappers for the OpenSSL primitives that age uses. */
 #include "age/primitives.h"
 
 #include <openssl/crypto.h>
@@ -12,7 +12,10 @@
 
 #include "decant/cleanup.h"
 
-/* What stays in the thread's queue would be taken for the cause of its next TLS failure. */
+/*
+ * Clears OpenSSL's error queue, or a stale entry would be blamed for this thread's next TLS
+ * failure.
+ */
 static int fail_library(const char *algorithm, struct dc_err *err)
 {
     ERR_clear_error();
@@ -39,7 +42,7 @@ int dc_age_hmac(const uint8_t key[DC_AGE_KEY], const void *data, size_t len,
                : fail_library("HMAC-SHA-256", err);
 }
 
-/* One block of output is all that age takes. */
+/* age only needs one block of HKDF output. */
 int dc_age_hkdf(const uint8_t *secret, size_t len, const uint8_t *salt, size_t salt_len,
                 const char *info, uint8_t ret[DC_AGE_KEY], struct dc_err *err)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* catalogue/adoption.c - finds the backups of an owner, and gives it those of others. */
+/* catalogue/adoption.c - identifies an owner's backups and adopts those of other owners. */
 #include "catalogue/adoption.h"
 
 #include <string.h>
@@ -17,7 +17,7 @@ static bool is_owned(const struct dc_adoption *w, const struct dc_backup *b)
            (is_listed || dc_backup_is_of_schedule(b->name, w->schedule));
 }
 
-/* Those behind it are decided. */
+/* Returns whether b should be adopted. `is_ours` must already be set for all later backups. */
 static bool is_wanted(const struct dc_catalogue *c, const struct dc_adoption *w,
                       const struct dc_backup *b)
 {
@@ -32,7 +32,10 @@ static bool is_wanted(const struct dc_catalogue *c, const struct dc_adoption *w,
     return true;
 }
 
-/* The latest first: after an interruption, the earlier owner has lost nothing that it needs. */
+/*
+ * Adopt the newest first, so that an interruption never leaves the previous owner with a backup
+ * whose base was taken away.
+ */
 int dc_catalogue_adopt(struct dc_catalogue *c, const struct dc_adoption *wanted,
                        struct dc_err *err)
 {
@@ -59,7 +62,9 @@ bool dc_catalogue_continues(const struct dc_catalogue *c, const struct dc_backup
 
     if (b->is_incremental && b->state != DC_BACKUP_UNFINISHED)
         return true;
-    /* A chain has no more objects than that, so one that is further on spans no other chain. */
+    /*
+     * A chain has at most DC_CHAIN_OBJECTS_MAX objects, which bounds how far ahead to search.
+     */
     for (const struct dc_backup *later = b;
          later < c->backups + c->n && later - b < DC_CHAIN_OBJECTS_MAX; later++) {
         if (!later->is_ours || !later->has_manifests || later->state == DC_BACKUP_GONE)

@@ -1,32 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * catalogue/adoption.h - which backups are a schedule's own, and how it takes over others: the
- * mark of each folder gets its name.
+ * catalogue/adoption.h - determines which backups a schedule owns, and adopts others by
+ * rewriting their ownership markers.
  *
- * The earlier owner, should it come back, then deletes none of them, and so breaks no chain
- * that the new one has continued.
+ * If the previous owner comes back, it will not delete adopted backups, and so cannot break a
+ * chain that the new owner has continued.
  */
 #pragma once
 
 #include "catalogue/outdated.h"
 
-/* In place of an owner: folders without a mark, as version 0.1.0 has stored them. */
+/* A pseudo-owner that matches backups without a marker, as written by version 0.1.0. */
 #define DC_OWNER_UNMARKED "unmarked"
 
-/* Strings are borrowed, and not NULL. */
+/* Describes an owner and the backups it wants to adopt. Strings are borrowed and never NULL. */
 struct dc_adoption {
     const char *owner, *owner_name;
-    const char *schedule; /* only folders that are named as its snapshots are */
+    const char *schedule; /* Only consider backups named after this schedule. */
     struct dc_names from;
-    struct dc_names listed; /* folders that are the owner's unless their mark names another */
+    /* Backups known to belong to the owner, unless their marker names another. */
+    struct dc_names listed;
 };
 
 /*
- * Sets is_ours by the marks that are read; to take any over, all backups have to be read. May
- * be repeated after any failure. One that a backup of somebody else needs is left alone.
+ * Sets `is_ours` from the markers read so far, and adopts the requested backups. Adoption
+ * requires all backups to have been read, and skips any that another owner's backup depends on.
+ * Safe to repeat after a failure.
  */
 int dc_catalogue_adopt(struct dc_catalogue *c, const struct dc_adoption *wanted,
                        struct dc_err *err);
 
-/* Whether it or a later one of ours builds on one of ours before it. */
+/*
+ * Returns whether b is incremental, or whether b or a later owned backup depends on an owned
+ * backup older than b.
+ */
 bool dc_catalogue_continues(const struct dc_catalogue *c, const struct dc_backup *b);

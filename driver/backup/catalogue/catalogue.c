@@ -17,12 +17,12 @@
 #include "chain/manifests_head.h"
 #include "push/folder.h"
 
-/* 1,100 backups of 100 volumes. Each takes some 700 bytes of memory. */
+/* Enough for 1,100 backups of 100 volumes. Each object takes about 700 bytes of memory. */
 #define OBJECTS_MAX  400000u
 #define DEEPER_MAX   8u
 #define LEVELS_MAX   16u
 #define NAME_SIZE    (DC_CHAIN_NAME + 32)
-#define SCHEDULE_MAX 200 /* a longer name is cut in the names of its snapshots */
+#define SCHEDULE_MAX 200 /* Snapshot names truncate the schedule name to this length. */
 #define TIME_LEN     (sizeof "-20260131-020000" - 1)
 
 /* --- Names --- */
@@ -101,12 +101,12 @@ struct dc_store_folder dc_catalogue_folder(const struct dc_catalogue *c,
     return folder;
 }
 
-/* --- The list --- */
+/* --- Listing --- */
 
 struct listing {
     struct dc_catalogue *catalogue;
     unsigned count;
-    bool is_below; /* the versions of one of the folders are being listed */
+    bool is_below; /* The versions in a subdirectory are being listed. */
 };
 
 static bool identifies_backup(const char *name)
@@ -154,8 +154,8 @@ static int note_object(void *arg, const struct dc_object *o, struct dc_err *err)
 }
 
 /*
- * The versions of a name come from the latest to the oldest, which is the one that stays. Holds
- * and verdicts change, so their oldest versions say nothing.
+ * Records an object version. Versions arrive newest first, so the oldest wins. Holds and test
+ * restore results are skipped, because they change over time.
  */
 static int note_version(void *arg, const struct dc_object *v, struct dc_err *err)
 {
@@ -181,7 +181,7 @@ static bool holds_volume(const char *name)
            (dc_ends_with(name, DC_AGE_ENDING) && !dc_backup_is_manifests(name));
 }
 
-/* False: the folder is no backup. */
+/* Fills *ret from a directory's listing. Returns false if the directory is not a backup. */
 static bool describe_folder(const char *folder, json_t *objects, struct dc_backup *ret)
 {
     struct dc_backup b = {
@@ -199,7 +199,10 @@ static bool describe_folder(const char *folder, json_t *objects, struct dc_backu
                 dc_backup_is_manifests(name) ? modified_s : DC_MAX(b.stored_s, modified_s);
         b.has_manifests = b.has_manifests || dc_backup_is_manifests(name);
         b.has_index |= dc_ends_with(name, DC_CHAIN_ENDING);
-        /* Earlier pushes wrote no marker; exports that wrote ETags have an owner. */
+        /*
+         * Older versions of "decant push" wrote an ETag list but no marker. Exports also write
+         * the list, and are excluded below because they have an owner.
+         */
         b.is_pushed |=
             dc_ends_with(name, DC_BACKUP_PUSH) || dc_ends_with(name, DC_BACKUP_ETAGS);
         b.encrypted = b.encrypted || dc_ends_with(name, DC_AGE_ENDING);
@@ -210,12 +213,19 @@ static bool describe_folder(const char *folder, json_t *objects, struct dc_backu
             b.bytes += (uint64_t)dc_json_int(object, "size");
     }
     b.is_pushed &= !is_owned && !b.has_manifests;
-    if (b.has_manifests) /* others may have put files there */
+    /* Go by the manifests, since unrelated .age files may be in the directory. */
+    if (b.has_manifests)
         b.encrypted = json_object_get(objects, DC_BACKUP_MANIFESTS_AGE);
-    /* A copy of a bucket has new dates, and a name may be of a wrong clock. */
+    /*
+     * Use the earlier time: copying a bucket resets the object dates, and the name may come
+     * from a wrong clock.
+     */
     b.time_s = named_s > 0 && (named_s < b.stored_s || b.stored_s == 0) ? named_s : b.stored_s;
     *ret = b;
-    /* Users name the directory of a push. Other backups with unusual names are copies. */
+    /*
+     * Users choose the directory name of a push. Any other backup with an unusual name is a
+     * copy, and is ignored.
+     */
     if (b.is_pushed)
         return folder[0] != '\0';
     return dc_chain_is_name(folder) && (is_owned || b.has_index || b.has_manifests);
@@ -283,9 +293,9 @@ struct dc_backup *dc_catalogue_find(const struct dc_catalogue *c, const char *na
     return NULL;
 }
 
-/* --- The order --- */
+/* --- Sorting --- */
 
-/* The store's clock is the only one that all writers share. */
+/* Prefer the store's clock, which is the only one that all writers share. */
 static int compare_backups(const void *first, const void *second)
 {
     const struct dc_backup *a = first, *b = second;
@@ -299,7 +309,7 @@ static int compare_backups(const void *first, const void *second)
     return strcmp(a->name, b->name);
 }
 
-/* The place of the last one that the backup at i needs, if that stands behind it; else i. */
+/* Returns the position of backup i's last dependency if that comes after i, otherwise i. */
 static size_t find_last_needed(const struct dc_catalogue *c, size_t i)
 {
     for (size_t k = c->n; json_array_size(c->backups[i].needs) > 0 && --k > i;)
@@ -310,8 +320,8 @@ static size_t find_last_needed(const struct dc_catalogue *c, size_t i)
 
 void dc_catalogue_sort(struct dc_catalogue *c)
 {
-    size_t moves =
-        c->n * DC_CHAIN_OBJECTS_MAX; /* indexes that are made up may need each other */
+    /* Limit the moves, because forged indexes could form a dependency cycle. */
+    size_t moves = c->n * DC_CHAIN_OBJECTS_MAX;
 
     qsort(c->backups, c->n, sizeof *c->backups, compare_backups);
     for (size_t i = 0; i < c->n && moves > 0;) {

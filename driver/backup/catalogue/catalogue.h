@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * catalogue/catalogue.h - the backups in the folders below one url, from nothing but what the
- * bucket has (chain/backup_names.h).
+ * catalogue/catalogue.h - the backups under a URL, reconstructed from the bucket's contents
+ * alone. See chain/backup_names.h for the layout.
  *
- *   catalogue.c   one list of all objects, and the order of the backups
- *   manifests.c   the manifests of one
- *   read.c        what one is: by its mark, manifests, verdict, and the head of each index
+ *   catalogue.c   lists all objects and orders the backups
+ *   manifests.c   loads a backup's manifests
+ *   read.c        derives a backup's state from its marker, manifests, verdict and indexes
  *
- * With sees_oldest in the folder, it is of the oldest version of each object, whatever was
- * deleted or written since. A store that does not answer never gives an empty catalogue or a
+ * With `sees_oldest`, the catalogue shows the oldest version of each object, ignoring later
+ * writes and deletions. An unreachable store is never reported as an empty catalogue or a
  * damaged backup.
  */
 #pragma once
@@ -21,135 +21,170 @@
 
 enum dc_backup_state {
     DC_BACKUP_UNREAD,
-    DC_BACKUP_UNFINISHED, /* no manifests: it is being written or deleted, or was given up */
+    /* No manifests: the backup is being written or deleted, or was abandoned. */
+    DC_BACKUP_UNFINISHED,
     DC_BACKUP_COMPLETE,
-    DC_BACKUP_PARTIAL,    /* its snapshot has left out a claim */
-    DC_BACKUP_DAMAGED,    /* an object that it needs is missing, or has another size */
-    DC_BACKUP_UNOPENED,   /* it is encrypted, and the key of the login is not its key */
-    DC_BACKUP_UNREADABLE, /* the store lists an object of it, and does not hand that out */
+    DC_BACKUP_PARTIAL,    /* The snapshot omitted a PVC. */
+    DC_BACKUP_DAMAGED,    /* A required object is missing, corrupt or of the wrong size. */
+    DC_BACKUP_UNOPENED,   /* The backup is encrypted, and no matching key was given. */
+    DC_BACKUP_UNREADABLE, /* The store lists one of its objects but does not return it. */
     DC_BACKUP_GONE,
 };
 
 #define DC_BACKUP_NO_MANIFESTS "its manifests are not in the bucket"
 
-/* Times are in seconds since 1970. */
+/* One backup in the catalogue. All times are Unix times. */
 struct dc_backup {
-    const char *name; /* of its folder */
-    json_t *objects;  /* by name: {"size", "modified", "etag", "archived"}; borrowed */
-    int64_t time_s;   /* of its snapshot, as far as that is known */
-    int64_t stored_s; /* of its manifests; without these, of the last write */
-    uint64_t bytes;   /* of the volumes' objects in this folder */
+    const char *name; /* The name of the backup's directory. */
+    /* Borrowed map from object name to {"size", "modified", "etag", "archived"}. */
+    json_t *objects;
+    int64_t time_s;   /* Best estimate of the snapshot's time. */
+    int64_t stored_s; /* When the manifests were written or, without them, the newest object. */
+    uint64_t bytes;   /* Total size of the volume data and indexes in this directory. */
     bool has_manifests, held, encrypted;
-    bool is_pushed; /* by "decant push", which writes no manifests */
+    bool is_pushed; /* Created by "decant push", which writes no manifests. */
     bool has_index;
-    bool is_incremental; /* of some volume it has only the changes */
-    bool is_archived;    /* an object that it needs has to be restored before it can be read */
+    bool is_incremental; /* At least one volume is stored as changed blocks only. */
+    /* A required object is in an archive tier and must be restored before reading. */
+    bool is_archived;
 
-    /* --- catalogue/summary.h --- */
-    json_t *texts;   /* by name: its marker and other records, as far as they are known */
-    json_t *summary; /* stands in for its manifests and indexes; NULL: these are read */
+    /* --- Cached data (see catalogue/summary.h) --- */
+    json_t *texts;   /* Cached contents of the marker and other small objects, by name. */
+    json_t *summary; /* Cached result of reading the manifests and indexes, or NULL. */
 
-    /* --- Once its mark is read --- */
+    /* --- Set when the ownership marker is read --- */
     struct dc_folder_owner owner;
     struct dc_folder_record record;
-    json_t *volumes;  /* names; NULL: the mark is not read */
-    json_t *lineages; /* texts by volume: chain/lineage.h. NULL: the mark has none */
+    json_t *volumes;  /* Array of volume names. NULL until the marker has been read. */
+    json_t *lineages; /* Map from volume name to lineage text (see chain/lineage.h), or NULL. */
 
-    /* --- Once all is read --- */
+    /* --- Set by dc_catalogue_read() --- */
     enum dc_backup_state state;
-    json_t *missing;    /* the volumes that it lacks */
-    json_t *needs;      /* the other folders that have blocks of it */
-    bool needs_unknown; /* it may need any earlier folder */
+    json_t *missing;    /* Names of the volumes missing from this backup. */
+    json_t *needs;      /* Names of the other backups whose blocks this one uses. */
+    bool needs_unknown; /* The dependencies are unknown, so any earlier backup may be needed. */
     char key[DC_AGE_KEY_NAME];
     struct dc_verdict verdict;
-    char problem[400];        /* DAMAGED, UNOPENED, UNREADABLE: the first one */
-    enum dc_err_kind refusal; /* UNOPENED, UNREADABLE */
+    /* The first problem found, if the backup is damaged or cannot be read or decrypted. */
+    char problem[400];
+    enum dc_err_kind refusal; /* The error kind, if the backup cannot be read or decrypted. */
 
-    /* --- catalogue/outdated.h --- */
+    /* --- Retention (see catalogue/outdated.h) --- */
     bool is_ours;
-    const char *kept; /* why it stays, in static words; NULL: it is outdated */
-    unsigned periods; /* for which it stands: DC_KEPT_DAILY and so on */
+    /* Static text giving the reason to keep the backup, or NULL if it has expired. */
+    const char *kept;
+    unsigned periods; /* The periods that it represents, such as DC_KEPT_DAILY. */
 };
 
 struct dc_catalogue {
     struct dc_store_folder top;
-    json_t *folders; /* by name, "" for that of the url: their objects */
-    json_t *deeper;  /* by name: folders that have backups further below, and one of those */
+    /* Map from directory name to its objects. "" is the URL's own directory. */
+    json_t *folders;
+    /* Map from subdirectories that contain nested backups to one example backup. */
+    json_t *deeper;
     struct dc_backup *backups; /* the oldest first */
     size_t n;
-    bool is_in_backup;             /* the folder of the url has manifests itself */
-    const char *only;              /* the one folder that was listed; NULL: all were */
-    const char *manifests_version; /* with sees_oldest: the one that a person has chosen */
-    unsigned outages; /* reads that have ended with a fault of the server or the network */
+    /* The URL points at a single backup rather than at a directory of backups. */
+    bool is_in_backup;
+    const char *only; /* The only backup directory that was listed, or NULL for all. */
+    /* With `sees_oldest`, the version of the manifests that the user selected. */
+    const char *manifests_version;
+    unsigned outages; /* Reads that failed with a server or network error. */
 };
 
 #define dc_catalogue_foreach(c, b) \
     for (struct dc_backup *b = (c)->backups; b < (c)->backups + (c)->n; b++)
 
-/* --- catalogue.c. What adds or sorts makes pointers to backups void. --- */
+/* --- catalogue.c. Adding or sorting invalidates pointers to backups. --- */
 
 /*
- * top: the folder that has those of the backups. only: NULL, or the one of these to list, which
- * is borrowed. *ret is to be ended whatever comes of it.
+ * Lists the backups in the subdirectories of `top`. If `only` (borrowed) is not NULL, lists
+ * just that one. Call dc_catalogue_done() even after a failure.
  */
 int dc_catalogue_list(const struct dc_store_folder *top, const char *only,
                       struct dc_catalogue *ret, struct dc_err *err);
-void dc_catalogue_done(struct dc_catalogue *c); /* a zeroed one is allowed */
+void dc_catalogue_done(struct dc_catalogue *c); /* Accepts a zeroed struct. */
 
-/* A backup that was there once, and is DC_BACKUP_GONE. name is borrowed. */
+/* Adds a DC_BACKUP_GONE entry for a backup that has disappeared. name is borrowed. */
 int dc_catalogue_add_gone(struct dc_catalogue *c, const char *name, struct dc_err *err);
-/* By what has been read. Each stands behind those that it needs, whatever their times say. */
+/*
+ * Sorts oldest first, using what has been read so far. A backup always follows those it depends
+ * on, regardless of timestamps.
+ */
 void dc_catalogue_sort(struct dc_catalogue *c);
 
 struct dc_backup *dc_catalogue_find(const struct dc_catalogue *c, const char *name);
 struct dc_store_folder dc_catalogue_folder(const struct dc_catalogue *c,
                                            const struct dc_backup *backup);
 
-/* It has its manifests or, if it was pushed, an index. */
+/* Returns whether the backup has manifests or, if "decant push" created it, an index. */
 bool dc_backup_is_finished(const struct dc_backup *b);
-/* The length of "db" in "db-20260131-020000"; 0: the name ends with no time. */
+/*
+ * Returns the length of the schedule name, such as "db" in "db-20260131-020000", or 0 if name
+ * does not end with a timestamp.
+ */
 size_t dc_backup_schedule_len(const char *name);
 bool dc_backup_is_of_schedule(const char *name, const char *schedule);
 bool dc_backup_shares_schedule(const char *name, const char *other);
-/* Whether a may have blocks in the folder of `earlier`. Both are of one catalogue. */
+/*
+ * Returns whether a may use blocks stored in `earlier`. Both must belong to the same catalogue.
+ */
 bool dc_backup_needs(const struct dc_backup *a, const struct dc_backup *earlier);
-/* By the bucket's list or by a drill; "": none is known. */
+/*
+ * Describes the damage found by reading the catalogue or by a test restore (drill). Returns ""
+ * if none is known.
+ */
 const char *dc_backup_damage(const struct dc_backup *b);
-/* What is known to be wrong with a backup that is read; "": nothing. It may still be partial. */
+/*
+ * Describes any known problem of a backup that has been read, or returns "". Being partial does
+ * not count.
+ */
 const char *dc_backup_flaw(const struct dc_catalogue *c, const struct dc_backup *b);
 /*
- * It is finished, without a flaw and not suspect, so it can take the place of another one. A
- * suspect backup can still be restored, as a restore verifies every block.
+ * Returns whether the backup is finished, has no known problem and is not suspect, so that it
+ * can replace another. A suspect backup can still be restored, because a restore verifies every
+ * block.
  */
 bool dc_backup_is_good(const struct dc_catalogue *c, const struct dc_backup *b);
-const char *dc_backup_state_name(const struct dc_backup *b); /* static: "complete" */
+/* Returns a static string, such as "complete". */
+const char *dc_backup_state_name(const struct dc_backup *b);
 
 /* --- manifests.c --- */
 
-/* The object that has them; static. */
+/* Returns the static name of the backup's manifests object. */
 const char *dc_backup_manifests_name(const struct dc_backup *backup);
 /*
- * *ret: their checked text, from malloc. What the store refuses is err. Else, if *ret is NULL,
- * `flaw` says why: DC_DENIED for the key, DC_CORRUPT, or DC_EXISTS if several versions differ.
+ * Loads, decrypts and verifies the manifests into the malloc'ed *ret. Store errors go to err.
+ * If the manifests themselves are unusable, succeeds with *ret NULL and sets `flaw`: DC_DENIED
+ * for a wrong key, DC_CORRUPT, or DC_EXISTS if their versions differ.
  */
 int dc_catalogue_open_manifests(const struct dc_catalogue *c, struct dc_backup *backup,
                                 char **ret, struct dc_err *flaw, struct dc_err *err);
-/* The same, where a flaw is a failure. */
+/* Like dc_catalogue_open_manifests(), but fails if the manifests are unusable. */
 int dc_catalogue_manifests(const struct dc_catalogue *c, struct dc_backup *backup, char **ret,
                            struct dc_err *err);
 
 /* --- read.c --- */
 
-/* Of the n latest backups of a schedule, or of any for NULL; then it sorts. */
+/*
+ * Reads the markers of a schedule's n newest backups, and then sorts. A NULL schedule matches
+ * all backups.
+ */
 int dc_catalogue_read_marks(struct dc_catalogue *c, const char *schedule, size_t n,
                             struct dc_err *err);
 int dc_catalogue_read(struct dc_catalogue *c, struct dc_backup *backup, struct dc_err *err);
-/* Fails if all that were read are unreadable: the fault is then the login's or the store's. */
+/*
+ * Fails if every backup read so far was unreadable, which points to the credentials or the
+ * store.
+ */
 int dc_catalogue_check_access(const struct dc_catalogue *c, struct dc_err *err);
-/* Reads all, checks the access, and sorts. */
+/* Reads every backup, sorts them, and calls dc_catalogue_check_access(). */
 int dc_catalogue_read_all(struct dc_catalogue *c, struct dc_err *err);
-/* Fails for a backup that is UNOPENED or UNREADABLE. */
+/* Fails if the backup could not be read or decrypted. */
 int dc_backup_check_access(const struct dc_backup *b, struct dc_err *err);
-/* "zstd" or "gzip", which the manifests of version 0.1.0 do not say; static. */
+/*
+ * Detects the compression, which version 0.1.0 did not record in the manifests. *ret is the
+ * static string "zstd" or "gzip".
+ */
 int dc_catalogue_compression(const struct dc_catalogue *c, const struct dc_backup *b,
                              const char **ret, struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* catalogue/choice.c - the latest backup with a volume, or the proof that there is none. */
+/* catalogue/choice.c - finds the latest backup of a volume, or verifies that there is none. */
 #include "catalogue/choice.h"
 
 #include <stdio.h>
@@ -46,7 +46,7 @@ static int refuse_backup(struct dc_catalogue *c, struct dc_backup *b, struct dc_
                    b->name, flaw, good->name, time);
 }
 
-/* --- The proof that there never was one --- */
+/* --- Verifying that no backup ever existed --- */
 
 static int refuse_hidden(void *schedule, const struct dc_object *v, struct dc_err *err)
 {
@@ -79,7 +79,8 @@ static int prove_unused(const struct dc_catalogue *c, const char *schedule, stru
                            folder);
     if (dc_folder_list_versions(&c->top, "", refuse_hidden, &schedule, err) == 0)
         return 0;
-    if (err->kind != DC_UNSUPPORTED) /* a store that has no versions */
+    /* DC_UNSUPPORTED only means that the store has no versioning. */
+    if (err->kind != DC_UNSUPPORTED)
         return -1;
     dc_err_clear(err);
     return 0;
@@ -164,8 +165,9 @@ static bool is_backup_of(const struct dc_backup *b, const struct sibling *s)
 }
 
 /*
- * The backup that the sibling got. NULL if a later one may suit as well: it was taken of that
- * very sibling, lacks its volume, or is new and has no lineage.
+ * Returns the backup that the sibling volume was restored from. Returns NULL if a later backup
+ * may also be consistent with the sibling, because it was taken from that sibling, does not
+ * include it, or is new and has no lineage.
  */
 static struct dc_backup *find_shared(const struct dc_catalogue *c,
                                      const struct dc_backup_wish *w, const struct sibling *s)
@@ -180,7 +182,10 @@ static struct dc_backup *find_shared(const struct dc_catalogue *c,
     return from && has_volume(from, w) ? from : NULL;
 }
 
-/* Whether the volume left the workload after b, as that of a replica does in a scale-down. */
+/*
+ * Returns whether the volume was removed from the workload after b, for example by a
+ * scale-down.
+ */
 static bool has_left_after(const struct dc_catalogue *c, const struct dc_backup_wish *w,
                            const struct dc_backup *b)
 {
@@ -207,7 +212,7 @@ static int check_sibling(const struct dc_catalogue *c, const struct dc_backup_wi
 
 /* --- The choice --- */
 
-/* NULL: no sibling decides. */
+/* Returns the backup dictated by an already restored volume of the same workload, or NULL. */
 static struct dc_backup *follow_siblings(const struct dc_catalogue *c,
                                          const struct dc_backup_wish *w, struct sibling *ret)
 {
@@ -255,7 +260,9 @@ static int find_latest(struct dc_catalogue *c, const struct dc_backup_wish *w,
             continue;
         if (dc_catalogue_read(c, b, err) != 0)
             return -1;
-        /* The marker of a damaged backup still proves that a new replica was not in it. */
+        /*
+         * Even a damaged backup's marker shows that a new replica's volume was not part of it.
+         */
         if ((!is_latest || dc_backup_damage(b)[0]) && !may_know(b, w->volume))
             continue;
         if (check_usable(c, b, err) != 0)

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* catalogue/descent.c - compares the lineages of backups, and finds where each line ends. */
+/*
+ * catalogue/descent.c - compares the lineages of backups and finds the last backup of each
+ * history.
+ */
 #include "catalogue/descent.h"
 
 #include <stdio.h>
@@ -23,7 +26,7 @@ bool dc_backup_is_up_to(const struct dc_catalogue *c, const struct dc_backup *b,
     return listed ? b <= listed : b->time_s <= dc_retention_time_of(limit);
 }
 
-/* A user who adopts or prunes the backups of several owners has declared them one series. */
+/* Adopting or pruning the backups of several owners together makes them one series. */
 static bool shares_owner(const struct dc_backup *later, const struct dc_backup *earlier)
 {
     return !earlier->owner.owner[0] || (later->is_ours && earlier->is_ours) ||
@@ -53,7 +56,10 @@ static bool is_candidate(const struct dc_backup *b, const struct dc_backup *last
            dc_backup_shares_schedule(b->name, last->name);
 }
 
-/* A backup that a restore has passed over is not offered again, although retention keeps it. */
+/*
+ * Returns whether a later backup continues b, or a restore chose another backup over it. b is
+ * then not offered again, even if retention keeps it.
+ */
 static bool is_superseded(const struct dc_catalogue *c, const struct dc_backup *b,
                           const struct dc_backup *last, const char *volume)
 {
@@ -67,7 +73,10 @@ static bool is_superseded(const struct dc_catalogue *c, const struct dc_backup *
     return false;
 }
 
-/* The right line may have begun empty too, on the workload's first day: its age tells them apart. */
+/*
+ * Appends b and its origin to text. Includes the start time, because the correct history may
+ * also have begun with an empty volume, on the workload's first day.
+ */
 static void describe_candidate(const struct dc_catalogue *c, const struct dc_backup *b,
                                const char *volume, char text[DC_CANDIDATES_SIZE])
 {

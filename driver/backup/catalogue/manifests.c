@@ -14,9 +14,9 @@
 struct opening {
     struct dc_store_folder folder;
     struct dc_backup *backup;
-    char *text; /* the first that is sound */
+    char *text; /* Text of the first valid version. */
     struct dc_err flaw;
-    struct dc_buf versions; /* for people: those that are sound */
+    struct dc_buf versions; /* The valid versions, listed for an error message. */
     bool differ;
 };
 
@@ -25,7 +25,7 @@ const char *dc_backup_manifests_name(const struct dc_backup *backup)
     return backup->encrypted ? DC_BACKUP_MANIFESTS_AGE : DC_BACKUP_MANIFESTS;
 }
 
-/* *ret is the caller's, also after a failure. */
+/* Decrypts and verifies the manifests. The caller frees *ret, even after a failure. */
 static int check_text(const struct opening *o, struct dc_buf *stored, char **ret,
                       struct dc_err *err)
 {
@@ -84,7 +84,10 @@ static int open_listed(void *arg, const struct dc_object *v, struct dc_err *err)
     return open_version(o, *v, err);
 }
 
-/* On MinIO a writer chooses the date of a version, so the oldest need not be Decant's. */
+/*
+ * When reading oldest versions, compare all versions: MinIO lets a writer backdate one, so the
+ * oldest may be forged.
+ */
 static int open_all(const struct dc_catalogue *c, struct opening *o, struct dc_err *err)
 {
     const char *name = dc_backup_manifests_name(o->backup);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* catalogue/outdated.c - the rules of retention, and all other reasons for a backup to stay. */
+/*
+ * catalogue/outdated.c - applies the retention policy and all other reasons to keep a backup.
+ */
 #include "catalogue/outdated.h"
 
 #include <stdlib.h>
@@ -8,7 +10,10 @@
 #include "base/text/text_list.h"
 #include "catalogue/descent.h"
 
-/* A list does not show the parts of an upload, so a writer gets as long as from its schedule. */
+/*
+ * An unfinished backup counts as abandoned after this long without a write. Listings do not
+ * show uploads in progress, so allow as long as a schedule would.
+ */
 #define SILENT_S (24 * 3600)
 
 bool dc_names_have(struct dc_names names, const char *name)
@@ -21,7 +26,7 @@ bool dc_outdated_is_sound(const struct dc_catalogue *c, const struct dc_backup *
     return b->is_ours && dc_backup_is_good(c, b);
 }
 
-/* --- For its own sake --- */
+/* --- Reasons to keep a backup itself --- */
 
 static bool has_later_copy(const struct dc_catalogue *c, const struct dc_backup *b,
                            const char *volume)
@@ -58,7 +63,10 @@ static bool is_last_copy(const struct dc_keeping *k, const struct dc_catalogue *
     return false;
 }
 
-/* An owner stores one backup at a time. */
+/*
+ * Returns whether an unfinished backup was abandoned. An owner writes one backup at a time, so
+ * a newer finished one is evidence of that.
+ */
 static bool is_given_up(const struct dc_keeping *k, const struct dc_catalogue *c,
                         const struct dc_backup *b)
 {
@@ -71,7 +79,10 @@ static bool is_given_up(const struct dc_keeping *k, const struct dc_catalogue *c
     return false;
 }
 
-/* rules: those that keep it. */
+/*
+ * Returns the reason to keep b, or NULL. `rules` holds its DC_KEPT_* flags from the retention
+ * policy.
+ */
 static const char *find_reason(const struct dc_keeping *k, const struct dc_catalogue *c,
                                const struct dc_backup *b, unsigned rules)
 {
@@ -90,16 +101,22 @@ static const char *find_reason(const struct dc_keeping *k, const struct dc_catal
     for (unsigned period = 0; period < DC_PERIODS; period++)
         if (rules & 1u << period)
             return dc_retention_reason(period);
-    /* A key that was replaced by accident may be the only one that somebody has saved. */
+    /*
+     * If the key was replaced by accident, the old key may be the only one that the user has
+     * saved.
+     */
     if (b->state == DC_BACKUP_UNOPENED && !dc_names_have(k->keys_to_forget, b->key) &&
         !dc_names_have(k->keys_to_forget, b->name))
         return "needs another key";
     return is_last_copy(k, c, b) ? "last copy of a volume" : NULL;
 }
 
-/* --- For the sake of others --- */
+/* --- Dependencies between backups --- */
 
-/* Whether no finished backup of the schedule of `later` stands between the two. */
+/*
+ * Returns whether `earlier` is the finished backup that directly precedes `later` in its
+ * schedule.
+ */
 static bool follows(const struct dc_backup *later, const struct dc_backup *earlier)
 {
     for (const struct dc_backup *b = later; b > earlier;) {
@@ -118,7 +135,10 @@ static bool may_need(const struct dc_keeping *k, const struct dc_backup *later,
         return false;
     if (dc_backup_needs(later, earlier))
         return true;
-    /* An index is written after its blocks, and a mark without a record names no base. */
+    /*
+     * An unfinished backup may have no index yet. If its marker is too old to record a base,
+     * assume that it needs the previous backup.
+     */
     if (later->state == DC_BACKUP_UNFINISHED)
         return later->record.time_s == 0 && follows(later, earlier);
     return k->is_owner && later->is_ours && later->is_incremental && follows(later, earlier);
@@ -130,7 +150,7 @@ bool dc_outdated_is_needed(const struct dc_keeping *k, const struct dc_catalogue
     for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
         if (may_need(k, later, b))
             return true;
-    /* Two pushed folders can need each other, through different volumes. */
+    /* Two pushed backups can depend on each other, through different volumes. */
     for (const struct dc_backup *earlier = c->backups; earlier < b; earlier++)
         if (earlier->state != DC_BACKUP_GONE && dc_backup_needs(earlier, b))
             return true;
@@ -144,7 +164,10 @@ static bool is_in_series(const struct dc_backup *b)
     return b->is_ours && b->state != DC_BACKUP_UNFINISHED;
 }
 
-/* An archived backup may not have been checked, so it is never the last good one. */
+/*
+ * Builds the input for dc_retention_apply(). An archived backup may not have been checked, so
+ * it never counts as the last good one.
+ */
 static size_t describe_series(const struct dc_catalogue *c, struct dc_retained *series)
 {
     const struct dc_backup *last_good = c->backups;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* catalogue/prune.c - from the latest to the oldest, so that what is left is always whole. */
+/*
+ * catalogue/prune.c - deletes from newest to oldest, so that the remaining backups are always
+ * restorable.
+ */
 #include "catalogue/prune.h"
 
 #include "base/text/text.h"
@@ -55,7 +58,11 @@ static int prune_backup(void *arg, struct dc_backup *b, enum dc_prune_turn turn,
     if (turn == DC_PRUNE_DELETE && !p->dry_run &&
         remove_backup(p->catalogue, b, &removed, err) != 0)
         return dc_wrap(err, "delete %s", b->name);
-    if (removed.kept[0]) /* the store knows of a reason that its list does not show */
+    /*
+     * The deletion found a reason to keep the backup, such as a lock, that listings do not
+     * show.
+     */
+    if (removed.kept[0])
         b->kept = removed.kept;
     if (!b->kept)
         b->state = DC_BACKUP_GONE;

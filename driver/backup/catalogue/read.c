@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* catalogue/read.c - what state a backup is in, and what it needs. It reads no blocks. */
+/*
+ * catalogue/read.c - determines a backup's state and dependencies without reading its data
+ * blocks.
+ */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -17,15 +20,21 @@
 #include "chain/lineage.h"
 #include "chain/manifests_head.h"
 
-/* An index is read in such pieces until its blocks begin: one chunk, if it is encrypted. */
+/*
+ * An index is read in pieces of this size until its block list starts. A piece covers one
+ * encrypted chunk.
+ */
 #define INDEX_PIECE ((uint64_t)DC_AGE_SEALED + DC_KIB)
 #define NAME_SIZE   (DC_CHAIN_NAME + 32)
-/* A store answers 5xx for an object that it has lost. After so many, the store is at fault. */
+/*
+ * A store may return 5xx for a single lost object. More such errors than this are treated as an
+ * outage.
+ */
 #define OUTAGES_MAX   2u
 #define KEPT_TEXT_MAX (16 * DC_KIB)
 #define GZIP_MAGIC    0x1f
 
-/* Once. What is no name is left out. */
+/* Appends a name to the array, unless it is invalid or already present. */
 static int add_name(json_t *names, const char *text, size_t len, struct dc_err *err)
 {
     char name[NAME_SIZE];
@@ -37,7 +46,7 @@ static int add_name(json_t *names, const char *text, size_t len, struct dc_err *
     return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
 }
 
-/* NULL: it is not listed. */
+/* Returns the listing entry of the object VOLUME + ENDING, or NULL. */
 static const json_t *find_object(const struct dc_backup *b, const char *volume,
                                  const char *ending, char ret_name[NAME_SIZE])
 {
@@ -45,7 +54,7 @@ static const json_t *find_object(const struct dc_backup *b, const char *volume,
     return json_object_get(b->objects, ret_name);
 }
 
-/* The first one counts. */
+/* Records a problem and the resulting state, unless one is already recorded. */
 __attribute__((format(printf, 3, 4))) static void note_problem(struct dc_backup *b,
                                                                enum dc_backup_state state,
                                                                const char *format, ...)
@@ -62,7 +71,10 @@ __attribute__((format(printf, 3, 4))) static void note_problem(struct dc_backup 
     b->state = state;
 }
 
-/* One object that is denied, archived, or deleted since the list hides no other backup. */
+/*
+ * Marks the backup as unreadable and clears the error, so that one denied, archived or just
+ * deleted object does not hide the other backups. Returns -1 for other errors.
+ */
 static int pass_refusal(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
     if (err->kind != DC_NOT_FOUND && err->kind != DC_DENIED && err->kind != DC_UNSUPPORTED &&
@@ -75,7 +87,10 @@ static int pass_refusal(struct dc_catalogue *c, struct dc_backup *b, struct dc_e
     return 0;
 }
 
-/* *ret stays NULL if it is not listed, or refused. */
+/*
+ * Reads a small object, using the cache if possible. *ret stays NULL if it is missing or
+ * unreadable.
+ */
 static int read_text(struct dc_catalogue *c, struct dc_backup *b, const char *object,
                      char **ret, struct dc_err *err)
 {
@@ -93,7 +108,7 @@ static int read_text(struct dc_catalogue *c, struct dc_backup *b, const char *ob
     return 0;
 }
 
-/* --- The mark --- */
+/* --- The ownership marker --- */
 
 static void take_record(struct dc_backup *b, const char *mark)
 {
@@ -127,7 +142,10 @@ static int take_mark(const struct dc_catalogue *c, struct dc_backup *b, const ch
     char name[NAME_SIZE];
 
     take_record(b, mark);
-    /* Anybody may have added the second manifests. With a key, only encrypted ones count. */
+    /*
+     * Anyone could have added encrypted manifests next to the plain ones that the marker lists.
+     * If a key is given, though, only encrypted manifests count.
+     */
     if (!c->top.key && json_object_get(b->objects, DC_BACKUP_MANIFESTS) &&
         dc_mark_has_object(mark, DC_BACKUP_MANIFESTS))
         b->encrypted = false;
@@ -140,7 +158,7 @@ static int take_mark(const struct dc_catalogue *c, struct dc_backup *b, const ch
     return take_lineages(b, mark, err);
 }
 
-/* Version 0.1.0 wrote no marks. */
+/* Derives the volume names from the object names, because version 0.1.0 wrote no markers. */
 static int find_unmarked_volumes(struct dc_backup *b, struct dc_err *err)
 {
     const char *name;
@@ -176,7 +194,9 @@ static int read_push_marker(struct dc_catalogue *c, struct dc_backup *b, const c
     return add_name(b->missing, marker, len, err);
 }
 
-/* The folder has an owner, and so can be pruned, only if each of its volumes has a marker. */
+/*
+ * A pushed backup has an owner, and so can be pruned, only if each of its volumes has a marker.
+ */
 static int read_push_markers(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
 {
     char marker[NAME_SIZE];
@@ -225,7 +245,10 @@ int dc_catalogue_read_marks(struct dc_catalogue *c, const char *schedule, size_t
 
 /* --- The manifests --- */
 
-/* "data, logs and 3 more" in the first line. */
+/*
+ * Parses the list of missing volumes, such as "data, logs and 3 more", from the manifests'
+ * first line.
+ */
 static int take_missing(struct dc_backup *b, const char *text, struct dc_err *err)
 {
     if (!dc_starts_with(text, DC_MANIFESTS_PARTIAL))
@@ -264,7 +287,8 @@ struct index_head {
     struct dc_chain_parser parser;
     struct dc_chain_index index;
     struct dc_err damage;
-    char start[DC_KIB]; /* with the name of its key */
+    /* The first bytes of the index, which name its key if it is encrypted. */
+    char start[DC_KIB];
 };
 
 static int parse_head(struct dc_call_range *range, const void *data, size_t len,
@@ -302,7 +326,10 @@ static int load_head(const struct dc_store_folder *f, const char *name, uint64_t
                                           : 0;
 }
 
-/* Its reference is "NAME" or "../FOLDER/NAME". */
+/*
+ * Checks that an object referenced by an index ("NAME" or "../DIRECTORY/NAME") exists with the
+ * right size, and records the dependency.
+ */
 static int check_object(const struct dc_catalogue *c, struct dc_backup *b,
                         const struct dc_chain_object *o, struct dc_err *err)
 {
@@ -312,7 +339,9 @@ static int check_object(const struct dc_catalogue *c, struct dc_backup *b,
     const char *name = slash ? slash + 1 : o->reference;
     const json_t *objects = json_object_getn(c->folders, folder, len);
     const json_t *listed = json_object_get(objects, name);
-    /* With sees_oldest, the index may name a later version than the list has. */
+    /*
+     * When reading oldest versions, the index may refer to a newer version than the listed one.
+     */
     const bool differs =
         (uint64_t)dc_json_int(listed, "size") != o->size && !c->top.sees_oldest;
 
@@ -327,7 +356,10 @@ static int check_object(const struct dc_catalogue *c, struct dc_backup *b,
     return objects == b->objects ? 0 : add_name(b->needs, folder, len, err);
 }
 
-/* In place of an index: the text beside it names each earlier object (push/earlier_chain.h). */
+/*
+ * If the index cannot be read, gets the dependencies from the ETag list stored next to it (see
+ * push/earlier_chain.h).
+ */
 static int read_etags(struct dc_catalogue *c, struct dc_backup *b, const char *volume,
                       struct dc_err *err)
 {
@@ -360,7 +392,10 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
     const json_t *listed = find_object(b, volume, DC_CHAIN_ENDING, name);
 
     if (!listed) {
-        /* The manifests of a plain backup without a base name the whole copy itself. */
+        /*
+         * An unencrypted full backup needs no index, because its manifests reference the data
+         * object directly.
+         */
         if (!b->record.since[0] &&
             (find_object(b, volume, ".zst", whole) || find_object(b, volume, ".gz", whole)))
             return 0;
@@ -387,7 +422,7 @@ static int read_index(struct dc_catalogue *c, struct dc_backup *b, const char *v
     return read_etags(c, b, volume, err);
 }
 
-/* --- All of it --- */
+/* --- Reading a whole backup --- */
 
 static int take_summary(struct dc_backup *b, struct dc_err *err)
 {
@@ -460,7 +495,10 @@ int dc_catalogue_read_all(struct dc_catalogue *c, struct dc_err *err)
     return dc_catalogue_check_access(c, err);
 }
 
-/* One export stores all its volumes in one format, and an object begins with a whole block. */
+/*
+ * One sample is enough: an export compresses all volumes the same way, and every object starts
+ * with a complete gzip or zstd frame.
+ */
 int dc_catalogue_compression(const struct dc_catalogue *c, const struct dc_backup *b,
                              const char **ret, struct dc_err *err)
 {

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * catalogue/summary.c - compressed JSON, in which a stamp is a hash of listed objects:
+ * catalogue/summary.c - stores the cache as compressed JSON:
  *
  *   {SCOPE: {BACKUP: {"all": STAMP, "texts": {...}, "data": STAMP, "needs": [...], "key": KEY}}}
  *
- * Only a complete backup has "needs". SCOPE is a hash of the format and of the encryption keys.
+ * A STAMP is a hash of the backup's listing. SCOPE is the format version and a hash of the
+ * encryption keys. Only complete backups have "needs".
  */
 #include "catalogue/summary.h"
 
@@ -15,9 +16,10 @@
 #include "base/num.h"
 #include "chain/backup_names.h"
 
-#define FORMAT     '1'
-#define TEXT_MAX   (16 * DC_MIB)
-#define PACKED_MAX (256 * DC_KIB) /* it shares a message of 1 MiB with the list of backups */
+#define FORMAT   '1'
+#define TEXT_MAX (16 * DC_MIB)
+/* The cache and the list of backups must fit into one 1 MiB message. */
+#define PACKED_MAX (256 * DC_KIB)
 
 static bool make_scope(const struct dc_catalogue *c, char ret[DC_SHA256_HEX + 1])
 {
@@ -27,7 +29,10 @@ static bool make_scope(const struct dc_catalogue *c, char ret[DC_SHA256_HEX + 1]
     return dc_sha256_hex(key, strlen(key), ret + 1, &(struct dc_err){0}) == 0;
 }
 
-/* NULL: a change might not show in the listing. */
+/*
+ * Hashes a listing. Returns NULL if an object has no ETag, since a change could then go
+ * unnoticed.
+ */
 static json_t *make_stamp(json_t *objects)
 {
     dc_autofree char *text = objects ? dc_json_text(objects) : NULL;
@@ -43,7 +48,10 @@ static json_t *make_stamp(json_t *objects)
                : NULL;
 }
 
-/* A hold or a drill changes nothing for the backups that depend on this one. */
+/*
+ * Hashes the listing without the hold and the test restore result, which do not affect
+ * dependent backups.
+ */
 static json_t *make_data_stamp(const struct dc_backup *b)
 {
     dc_autojson json_t *objects = json_copy(b->objects);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* catalogue/verdict.c - reads and writes the verdict beside a backup. */
+/* catalogue/verdict.c - reads and writes the test restore result stored with a backup. */
 #include "catalogue/verdict.h"
 
 #include <inttypes.h>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * catalogue/verdict.h - what drills have found of a backup, as DC_BACKUP_VERDICT has it:
+ * catalogue/verdict.h - the result of a backup's test restores (drills), stored in
+ * DC_BACKUP_VERDICT:
  *
  *   decant-drill 1
  *   tried SECONDS
@@ -13,14 +14,17 @@
 
 #include "push/folder.h"
 
-/* A zeroed one is none. Times are in seconds since 1970; 0: never. */
+/* Zeroed if the backup has never been tested. Times are Unix times, or 0 for never. */
 struct dc_verdict {
     int64_t tried_s, restored_s;
-    bool is_suspect;  /* another backup of its chain is damaged */
-    char damage[300]; /* "": none */
+    bool is_suspect;  /* Another backup in the same chain is damaged. */
+    char damage[300]; /* Description of the damage found, or "". */
 };
 
-/* A text that is cut, or of a later version, may have told of damage: it gives a suspicion. */
+/*
+ * Parses a stored result. Truncated text or a newer format might have reported damage, so it
+ * marks the backup as suspect.
+ */
 void dc_verdict_parse(const char *text, struct dc_verdict *ret);
 int dc_verdict_write(const struct dc_store_folder *f, const struct dc_verdict *v,
                      struct dc_err *err);

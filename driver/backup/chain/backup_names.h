@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * chain/backup_names.h - what stands beside the chains in the folder of a backup.
+ * chain/backup_names.h - the metadata objects in a backup's directory, in the order they are
+ * written.
  *
- *     .decant-owner        first: who may write and delete here, and which objects
- *     disk.decant-etags    which versions of its objects the index disk.decant-chain was made with
- *     manifests.yaml       last: the backup is complete, and is never written again
- *     manifests.yaml.age   the same of an encrypted backup
- *     .decant-hold         later, with any content: neither the backup nor what it needs is deleted
- *     .decant-drill        later: what drills have found
+ *   .decant-owner        the ownership marker: who may write and delete which objects
+ *   disk.decant-etags    the object versions that the index disk.decant-chain was made with
+ *   manifests.yaml       completes the backup, which is never rewritten afterwards
+ *   manifests.yaml.age   replaces manifests.yaml in an encrypted backup
+ *   .decant-hold         optional, any content: protects the backup and its bases
+ *   .decant-drill        optional: the result of test restores
  *
- * "decant push" writes neither .decant-owner nor manifests, but a marker for each volume:
+ * "decant push" writes neither .decant-owner nor manifests. It first writes a marker for each
+ * volume, and the volume's index completes the backup:
  *
- *     disk.decant-push     first: which objects are the volume's. Its index completes it
+ *   disk.decant-push     lists the volume's objects
  */
 #pragma once
 #include <stdbool.h>

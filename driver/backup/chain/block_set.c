@@ -32,7 +32,7 @@ void dc_block_set_done(struct dc_block_set *s)
     *s = (struct dc_block_set){0};
 }
 
-/* The first with this checksum that is not before `from`. */
+/* Returns the first block with from's checksum that does not sort before `from`, or NULL. */
 static const struct dc_chain_block *find_from(const struct dc_block_set *s,
                                               const struct dc_chain_block *from)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* chain/index.c - the index of a chain: in which object each block of a compressed disk is. */
+/* chain/index.c - writes, parses and verifies the index of a backup chain. */
 #include "chain/index.h"
 
 #include <inttypes.h>
@@ -72,7 +72,7 @@ int dc_chain_set_block(struct dc_chain_index *x, size_t i, const struct dc_chain
 /* --- Write --- */
 
 struct writer {
-    struct dc_buf *text; /* NULL: only the checksum is wanted */
+    struct dc_buf *text; /* NULL to compute only the checksum. */
     struct dc_digest *digest;
     struct dc_err err;
 };
@@ -92,7 +92,7 @@ __attribute__((format(printf, 2, 3))) static void write_line(struct writer *w,
         (void)dc_digest_add(w->digest, line, strlen(line), &w->err);
 }
 
-/* All lines but the last, and their checksum. */
+/* Writes everything before the "end" line, and returns its checksum in ret. */
 static int write_lines(const struct dc_chain_index *x, struct dc_buf *text,
                        char ret[DC_SHA256_HEX], struct dc_err *err)
 {
@@ -172,7 +172,7 @@ static void parse_hex(const char *word, uint8_t ret[DC_SHA256_BYTES])
     dc_sha256_bytes(digest, ret);
 }
 
-/* Of the object that was named last. */
+/* Parses a "key" line, which applies to the preceding object. */
 static bool parse_key(struct dc_chain_index *x, char *const words[WORDS_MAX])
 {
     uint64_t start;
@@ -185,7 +185,7 @@ static bool parse_key(struct dc_chain_index *x, char *const words[WORDS_MAX])
     return true;
 }
 
-/* Bytes that blocks can be in. */
+/* Returns the plaintext size of an object. */
 static uint64_t count_plain(const struct dc_chain_parser *p, const struct dc_chain_object *o)
 {
     if (!p->key)
@@ -311,8 +311,9 @@ static int refuse_order(const struct dc_chain_index *x, size_t block, struct dc_
 }
 
 /*
- * Version 1 has no checksum. But an object has its blocks in the order of the disk, without gaps; the last object was
- * stored with the index, begins with the first block, and is needed whole.
+ * Version 1 has no checksum, so check its structure instead. Each object stores its blocks in
+ * disk order without gaps. The last object was written with this index, starts with block 0,
+ * and is used in full.
  */
 static int check_order(const struct dc_chain_index *x, struct dc_err *err)
 {

@@ -75,7 +75,7 @@ struct dc_lineage dc_lineage_derive(const struct dc_lineage *parent, const char 
     return l;
 }
 
-/* The names of one line's backups come from one clock. */
+/* Comparing the timestamps in backup names is safe, because one history uses a single clock. */
 bool dc_lineage_descends(const struct dc_lineage *l, const char *line, const char *backup)
 {
     for (const char *at = l->after; at; at = strchr(at, ',')) {

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * chain/lineage.h - where the data of a volume came from, as KEY=VALUE words. Pure.
+ * chain/lineage.h - records where a volume's data came from, as KEY=VALUE words.
  *
- *   line=UID            the same in all backups of one volume, until that volume is lost
- *   start=empty         an Import found no backup for it
- *   from=BACKUP         it was restored from this backup,
- *   latest=BACKUP       which was chosen among the backups up to this one
- *   after=UID@TIME,...  the lines that it continues, each up to the backup with this time
+ *   line=UID            identifies one volume's history; the same in all its backups
+ *   start=empty         the volume started empty because an Import found no backup
+ *   from=BACKUP         the backup that the volume was restored from
+ *   latest=BACKUP       the newest backup considered for that restore
+ *   after=UID@TIME,...  earlier histories that it continues, each up to the backup at TIME
  *
- * It travels from the PV to each snapshot, to the backup's marker and manifests, and from there
- * to the PV that is restored. Unknown words are ignored.
+ * The lineage is copied from the PV to each snapshot, then to the backup's marker and
+ * manifests, and finally to the restored PV. Unknown words are ignored.
  */
 #pragma once
 #include <stdbool.h>
@@ -19,21 +19,24 @@
 #define DC_LINEAGE_EMPTY "start=empty"
 #define DC_LINEAGE_SIZE  1100
 
-/* What is absent is "". */
+/* A parsed lineage. Missing values are "". */
 struct dc_lineage {
     char line[64];
     char from[254], latest[254];
-    char after[400]; /* eight lines; older ones are dropped */
+    char after[400]; /* Room for eight ancestors. Older ones are dropped. */
     bool began_empty;
 };
 
-/* text may be NULL. A value that is too long, or is no name, counts as absent. */
+/* Parses text, which may be NULL. Overlong or invalid values are treated as missing. */
 struct dc_lineage dc_lineage_parse(const char *text);
-/* Returns ret. */
+/* Formats a lineage as text. Returns ret. */
 const char *dc_lineage_format(const struct dc_lineage *l, char ret[DC_LINEAGE_SIZE]);
 
-/* Of a volume that is restored from `backup`, in which it has `parent`. It has no line yet. */
+/*
+ * Returns the lineage of a volume restored from `backup`, where its lineage was `parent`.
+ * `line` is left empty.
+ */
 struct dc_lineage dc_lineage_derive(const struct dc_lineage *parent, const char *backup,
                                     const char *latest);
-/* Whether l continues this backup of an earlier line. */
+/* Returns whether l descends from `backup`, which belongs to the earlier history `line`. */
 bool dc_lineage_descends(const struct dc_lineage *l, const char *line, const char *backup);

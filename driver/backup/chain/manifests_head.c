@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* chain/manifests_head.c - compare the manifests of a backup with the checksum in their head. */
+/*
+ * chain/manifests_head.c - verifies a backup's manifests against the checksum in their header.
+ */
 #include "chain/manifests_head.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* chain/names.c - how the objects of a chain are named, and where they are. */
+/* chain/names.c - the names and locations of a backup chain's objects. */
 #include "chain/names.h"
 
 #include <string.h>
@@ -10,7 +10,7 @@
 #define UP              "../"
 #define S3_VERSION      "versionId="
 #define GOOGLE_VERSION  "generation="
-#define OLDEST          "oldest" /* store/object.h */
+#define OLDEST          "oldest" /* Matches DC_VERSION_OLDEST in store/object.h. */
 #define URL_MAX         ((size_t)128 * 1024)
 
 static bool has_ending(const char *url, size_t end)
@@ -20,7 +20,10 @@ static bool has_ending(const char *url, size_t end)
     return end > len && strncmp(url + end - len, DC_CHAIN_ENDING, len) == 0;
 }
 
-/* A region may stand behind the path of a url: bucket/object_url.h. Some servers take the path in the query. */
+/*
+ * Returns the offset where the URL's path ends, before any query or "#REGION". Some servers
+ * take the path in the query, so a query that ends with the index extension counts as path.
+ */
 static size_t path_end(const char *url)
 {
     if (!strstr(url, "://"))
@@ -28,7 +31,7 @@ static size_t path_end(const char *url)
     return has_ending(url, strcspn(url, "#")) ? strcspn(url, "#") : strcspn(url, "?#");
 }
 
-/* Where the part of the path begins that ends there. */
+/* Returns the start of the path component that ends at `end`. */
 static size_t part_start(const char *url, size_t end)
 {
     while (end > 0 && url[end - 1] != '/')
@@ -41,7 +44,7 @@ bool dc_chain_is_index(const char *url)
     return has_ending(url, path_end(url));
 }
 
-/* Of the name that text begins with; 0: it begins with none. */
+/* Returns the length of the valid name at the start of text, or 0. */
 static size_t name_length(const char *text)
 {
     size_t len = strspn(text, NAME_CHARACTERS);
@@ -84,7 +87,10 @@ char *dc_chain_name_beside(const char *url, const char *ending, struct dc_err *e
     return err->kind == DC_OK ? dc_steal(name) : NULL;
 }
 
-/* What stands behind the path of an index, for another object. version: in place of the index's; NULL: none. */
+/*
+ * Appends the index URL's query and fragment to another object's URL. `version`, if not NULL,
+ * replaces the index's version ID.
+ */
 static void add_query(struct dc_buf *url, const char *rest, const char *version, bool reads)
 {
     const size_t name = strlen(S3_VERSION);
@@ -116,7 +122,8 @@ static char *locate_object(const char *url, const char *reference, const char *v
     const size_t end = path_end(url);
     size_t folder = part_start(url, end);
 
-    if (scheme && strncmp(reference, UP, strlen(UP)) == 0) { /* a file system knows ".." */
+    /* Only file systems resolve "..", so do it here for URLs. */
+    if (scheme && strncmp(reference, UP, strlen(UP)) == 0) {
         folder = part_start(url, folder - 1);
         reference += strlen(UP);
     }

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * chain/names.h - how the objects of a chain are named, and where they are.
+ * chain/names.h - the names and locations of a backup chain's objects.
  *
- *     monday/disk.decant-chain    the index
- *     monday/disk.zst             the whole compressed disk, or disk.gz
- *     tuesday/disk.decant-chain   names objects as "disk.changes" and "../monday/disk.zst"
- *     tuesday/disk.changes        the blocks that differ from monday's
+ *   monday/disk.decant-chain    the index
+ *   monday/disk.zst             the whole compressed disk (or disk.gz)
+ *   tuesday/disk.decant-chain   references "disk.changes" and "../monday/disk.zst"
+ *   tuesday/disk.changes        the blocks that differ from monday's
  *
- * Encrypted, they are disk.zst.age and disk.changes.age; the index keeps its name.
+ * Encrypted data objects are called disk.zst.age and disk.changes.age. The index keeps its
+ * name.
  *
- * A url is that of an object in a bucket, of a file on a web server, or a path.
+ * A `url` may be a bucket URL, a web URL or a local path.
  */
 #pragma once
 #include <stdbool.h>
@@ -18,27 +19,37 @@
 
 #define DC_CHAIN_ENDING  ".decant-chain"
 #define DC_CHAIN_CHANGES ".changes"
-#define DC_CHAIN_NAME    300 /* bytes of a folder's or an object's name, at most */
-#define DC_CHAIN_VERSION 255 /* the same of the ID of an object's version */
+#define DC_CHAIN_NAME    300 /* Maximum length of a directory or object name. */
+#define DC_CHAIN_VERSION 255 /* Maximum length of a version ID. */
 
 bool dc_chain_is_index(const char *url);
-/* Letters, digits, '.', '-' and '_', and no '.' at the start. */
+/*
+ * Returns whether name consists of letters, digits, '.', '-' and '_', and does not start with
+ * '.'.
+ */
 bool dc_chain_is_name(const char *name);
-/* "NAME" or "../FOLDER/NAME": an index leads nowhere else. */
+/*
+ * Returns whether text is "NAME" or "../DIRECTORY/NAME", the only references allowed in an
+ * index.
+ */
 bool dc_chain_is_reference(const char *text);
-/* As it stands in a query: letters, digits, '.', '-', '_', '~' and '%'. */
+/* Returns whether text is a valid percent-encoded version ID. */
 bool dc_chain_is_version(const char *text);
 
-/* The name of the index at url, with another ending; from malloc. NULL: DC_PRECONDITION, DC_NO_MEMORY. */
+/*
+ * Returns the malloc'ed file name of the index at url, with its extension replaced by `ending`.
+ * Returns NULL with DC_PRECONDITION or DC_NO_MEMORY on failure.
+ */
 char *dc_chain_name_beside(const char *url, const char *ending, struct dc_err *err);
 /*
- * The url of an object that the index at url names; from malloc. It keeps the query, but not the version of the index. NULL:
- * DC_BAD_INPUT, DC_NO_MEMORY.
+ * Returns the malloc'ed URL of an object referenced by the index at url. Keeps the query,
+ * except for the index's version ID. Returns NULL with DC_BAD_INPUT or DC_NO_MEMORY on failure.
  */
 char *dc_chain_locate(const char *url, const char *reference, struct dc_err *err);
 /*
- * The same for reading. Where url names a version of the index, this names `version`, which the index has for the object, or
- * NULL. Without a version in url it is of no use: the objects may have been copied from another bucket.
+ * Like dc_chain_locate(), for reading. If url selects a version of the index, the result
+ * selects `version`, the object's version ID from the index (may be NULL). Otherwise `version`
+ * is ignored, because the objects may have been copied from another bucket.
  */
 char *dc_chain_locate_version(const char *url, const char *reference, const char *version,
                               struct dc_err *err);
