@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* export/data_map.c - which clusters of a disk have data, and how many of these come before each. */
+/* export/data_map.c - a bitmap of a disk's non-zero clusters, with fast counting and lookup. */
 #include "export/data_map.h"
 
 #include <stdlib.h>
@@ -10,8 +10,8 @@
 
 int dc_data_map_init(struct dc_data_map *m, uint64_t size, struct dc_err *err)
 {
-    uint64_t clusters =
-        size / DC_EXPORT_CLUSTER + (size % DC_EXPORT_CLUSTER != 0); /* never overflows */
+    /* Round up without risking overflow. */
+    uint64_t clusters = size / DC_EXPORT_CLUSTER + (size % DC_EXPORT_CLUSTER != 0);
 
     *m = (struct dc_data_map){.clusters = clusters, .words = clusters / WORD_BITS + 1};
     m->bits = calloc(m->words, sizeof *m->bits);
@@ -81,6 +81,6 @@ uint64_t dc_data_map_find(const struct dc_data_map *m, uint64_t n)
     }
     uint64_t word = m->bits[first];
     for (uint64_t left = n - m->before[first]; left > 0; left--)
-        word &= word - 1; /* without its lowest bit */
+        word &= word - 1; /* Clear the lowest set bit. */
     return (uint64_t)first * WORD_BITS + (uint64_t)__builtin_ctzll(word);
 }

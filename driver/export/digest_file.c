@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * export/digest_file.c - read a whole exported file for its digest, and a disk for the first time also for its map.
+ * export/digest_file.c - computes the digest of an exported file, and builds its offset maps on
+ * the first pass.
  */
 #include "export/digest_file.h"
 
@@ -15,7 +16,7 @@ struct reading {
     struct dc_exported_disk *exported;
     const struct dc_export_watch *watch;
     struct dc_digest *digest;
-    char *buf, *zeros; /* of PIECE bytes each */
+    char *buf, *zeros; /* PIECE bytes each. */
     bool maps;
 };
 
@@ -54,7 +55,7 @@ static int read_all(const struct reading *r, enum dc_export_format format, struc
     return 0;
 }
 
-/* All pieces, for the first time: how long each is. */
+/* Compresses and hashes every piece, recording each compressed length. */
 static int measure(const struct reading *r, enum dc_export_format format, struct dc_err *err)
 {
     struct dc_packed_disk *p = &r->exported->packed[format];
@@ -64,7 +65,7 @@ static int measure(const struct reading *r, enum dc_export_format format, struct
 
     if (!piece)
         return dc_fail(err, DC_NO_MEMORY, 0, "digest of an export");
-    dc_packed_map_done(&p->map); /* of a reading that was stopped */
+    dc_packed_map_done(&p->map); /* Discard the result of an interrupted pass. */
     if (dc_packed_map_init(&p->map, pieces, err) != 0)
         return -1;
     for (uint64_t i = 0; i < pieces; i++) {
@@ -99,7 +100,7 @@ int dc_exported_digest(struct dc_exported_disk *e, enum dc_export_format format,
         return dc_fail(err, DC_NO_MEMORY, 0, "digest of an export");
     r.maps = format == DC_EXPORT_RAW && !e->mapped;
     if (r.maps)
-        dc_data_map_done(&e->map); /* of a reading that was stopped */
+        dc_data_map_done(&e->map); /* Discard the result of an interrupted pass. */
     if (dc_digest_new("sha256", &digest, err) != 0 ||
         (r.maps && dc_data_map_init(&e->map, e->disk.size, err) != 0))
         return -1;

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * export/disk.c - a disk that is exported: a device, or a file such as disk.img; and a tree of files, as a tar file.
- */
+/* export/disk.c - opens and reads the source of an export. */
 #include "export/disk.h"
 
 #include <errno.h>
@@ -19,11 +17,12 @@
 #include "base/system/files.h"
 #include "decant/cleanup.h"
 
-/* --- What a directory is --- */
+/* --- Deciding whether a directory is a disk or a file tree --- */
 
 struct found_image {
-    struct dc_volume_content content; /* of disk.img alone; not known: there is no such disk */
-    bool is_all;                      /* a tar file of the directory would keep nothing more */
+    /* Describes an export of disk.img alone. `known` is false if there is no disk.img. */
+    struct dc_volume_content content;
+    bool is_all; /* Exporting only disk.img loses nothing that a tar file would keep. */
 };
 
 static struct dc_file_stat record_stat(const struct stat *st)
@@ -35,7 +34,10 @@ static struct dc_file_stat record_stat(const struct stat *st)
                                  .mtime_ns = (uint32_t)st->st_mtim.tv_nsec};
 }
 
-/* A sparse file may be larger than its file system; as a disk it would need a larger volume than it has. */
+/*
+ * Detects a sparse file larger than its file system. Restoring it as a disk would need a larger
+ * volume than the original.
+ */
 static bool is_oversized(int dir, const struct stat *image)
 {
     struct statvfs fs;
@@ -44,7 +46,10 @@ static bool is_oversized(int dir, const struct stat *image)
            (uint64_t)image->st_size > (uint64_t)fs.f_blocks * fs.f_frsize;
 }
 
-/* The reader is believed about the other files, and not about what disk.img is. *reader: opened if it is needed. */
+/*
+ * Looks for disk.img. The possibly sandboxed reader is trusted about the other files, but not
+ * about disk.img itself. Opens *reader if needed.
+ */
 static int find_image(const char *directory, const struct dc_tree_opener *opener,
                       struct dc_tree_reader **reader, struct found_image *ret,
                       struct dc_err *err)
@@ -53,7 +58,7 @@ static int find_image(const char *directory, const struct dc_tree_opener *opener
     struct found_image found = {0};
     struct stat image = {0}, top;
 
-    /* Never through a link: whoever has written the file system has chosen where it leads. */
+    /* Do not follow symlinks, since the volume's contents are untrusted. */
     if (dir < 0 || fstat(dir, &top) != 0 ||
         (fstatat(dir, DC_IMAGE_NAME, &image, AT_SYMLINK_NOFOLLOW) != 0 && errno != ENOENT))
         return dc_fail(err, DC_DEVICE, errno, "look for " DC_IMAGE_NAME " in the volume");
@@ -71,9 +76,9 @@ static int find_image(const char *directory, const struct dc_tree_opener *opener
     return 0;
 }
 
-/* --- Opened --- */
+/* --- Opening and reading --- */
 
-/* Takes *reader. */
+/* Takes ownership of *reader on success. */
 static int list_tree(struct dc_tree_reader **reader, const struct dc_export_watch *watch,
                      struct dc_export_disk *ret, struct dc_err *err)
 {
@@ -105,7 +110,10 @@ static int open_volume(const char *path, const struct dc_tree_opener *opener,
                        bool prefers_image, const struct dc_export_watch *watch,
                        struct dc_export_disk *ret, struct dc_err *err)
 {
-    /* A confined process is inside a volume that is a directory, and is handed any other. */
+    /*
+     * A sandboxed process sees a directory volume as ".". It gets any other volume from its
+     * parent.
+     */
     dc_autoclose int fd = strcmp(path, ".") == 0 ? open(path, O_RDONLY | O_CLOEXEC)
                                                  : dc_broker_open_source(path, O_NONBLOCK);
     struct found_image image = {.content.known = true};
@@ -172,7 +180,7 @@ uint64_t dc_export_disk_hole(const struct dc_export_disk *d, uint64_t off)
 {
     off_t data = d->regular ? lseek(d->fd, (off_t)off, SEEK_DATA) : (off_t)off;
 
-    if (data < 0) /* ENXIO: there is none up to the end */
+    if (data < 0) /* ENXIO means that the hole extends to the end of the file. */
         return errno == ENXIO ? d->size - off : 0;
     return DC_MIN((uint64_t)data, d->size) - off;
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * export/disk.h - a disk that is exported: a device, or a file such as disk.img; and a tree of files, as a tar file.
+ * export/disk.h - the source of an export: a block device, a file such as disk.img, or a
+ * directory tree presented as a tar file.
  *
- * Any number of threads may read it, from any place.
+ * Any number of threads may read from it at any offset.
  */
 #pragma once
 #include <stdbool.h>
@@ -15,29 +16,41 @@
 #include "export/tree_reader.h"
 
 struct dc_export_disk {
-    int fd;                      /* -1: it is a tree */
-    struct dc_tree_reader *tree; /* NULL: it is none */
+    int fd;                      /* -1 for a directory tree. */
+    struct dc_tree_reader *tree; /* NULL unless the source is a directory tree. */
     uint64_t size;
-    bool regular;            /* a file: it has holes, and a time of its last change */
-    struct timespec changed; /* when it was opened */
+    bool regular;            /* The source is a regular file, so it has holes and an mtime. */
+    struct timespec changed; /* The file's mtime when it was opened. */
     struct dc_volume_content content;
 };
 
-/* Of a directory the file disk.img if that is all of it, else all files. */
+/*
+ * Opens a device, file or directory. A directory that contains only disk.img is exported as
+ * that disk, and any other as a tar file.
+ */
 int dc_export_disk_open(const char *path, const struct dc_tree_opener *opener,
                         const struct dc_export_watch *watch, struct dc_export_disk *ret,
                         struct dc_err *err);
 
-/* The same, but files beside a disk.img are only named as left out. */
+/*
+ * Like dc_export_disk_open(), but uses disk.img even if there are other files, which are
+ * reported as omitted.
+ */
 int dc_export_disk_open_image(const char *path, const struct dc_tree_opener *opener,
                               const struct dc_export_watch *watch, struct dc_export_disk *ret,
                               struct dc_err *err);
 void dc_export_disk_close(struct dc_export_disk *d);
 
-/* All len bytes, which must not go beyond the end. */
+/* Reads exactly len bytes. The range must lie within the disk. */
 int dc_export_disk_read(const struct dc_export_disk *d, uint64_t off, void *to, size_t len,
                         struct dc_err *err);
-/* Bytes from off on, below the size, that are a hole; 0: they are data, or nobody knows. */
+/*
+ * Returns the length of the hole at off, or 0 if there is data or holes cannot be detected. off
+ * must be less than the size.
+ */
 uint64_t dc_export_disk_hole(const struct dc_export_disk *d, uint64_t off);
-/* DC_CHANGED: the file was written since it was opened. What writes to a device is not noticed here. Also fails once a tree cannot be read any more. */
+/*
+ * Fails with DC_CHANGED if the file was modified since it was opened. Writes to a block device
+ * are not detected. For a directory tree, fails if its reader has died.
+ */
 int dc_export_disk_check(const struct dc_export_disk *d, struct dc_err *err);

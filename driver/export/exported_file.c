@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* export/exported_file.c - a disk as the file that people download, in one of several formats. */
+/* export/exported_file.c - presents a disk as a downloadable raw, qcow2, gzip or zstd file. */
 #include "export/exported_file.h"
 
 #include <inttypes.h>
@@ -31,7 +31,7 @@ const char *dc_export_format_version(enum dc_export_format format)
     return packings[format] ? packings[format]->library : "";
 }
 
-/* Of a tree of files; the others make no sense there. */
+/* Format names for a directory tree, which has no qcow2 form. */
 static const char *const tree_names[DC_EXPORT_FORMATS] = {
     [DC_EXPORT_RAW] = "tar",
     [DC_EXPORT_GZIP] = "tar.gz",
@@ -114,7 +114,10 @@ uint64_t dc_exported_size(const struct dc_exported_disk *e, enum dc_export_forma
     return format == DC_EXPORT_RAW ? e->disk.size : e->qcow2.end * DC_EXPORT_CLUSTER;
 }
 
-/* What the map knows of zeros on a device saves reading them again. */
+/*
+ * Returns the number of known zeros at off. The data map avoids re-reading zeros from a block
+ * device.
+ */
 static uint64_t count_zeros(const struct dc_exported_disk *e, uint64_t off, uint64_t length)
 {
     uint64_t at = off, end = off + length;
@@ -147,7 +150,7 @@ static int read_raw(const struct dc_exported_disk *e, uint64_t off, uint64_t len
     return 0;
 }
 
-/* --- Packed --- */
+/* --- Compressed formats --- */
 
 uint64_t dc_exported_pieces(const struct dc_exported_disk *e, enum dc_export_format format)
 {
@@ -157,7 +160,8 @@ uint64_t dc_exported_pieces(const struct dc_exported_disk *e, enum dc_export_for
         return 0;
     if (e->cuts.blocks > 0)
         return e->cuts.blocks * e->cuts.block_pieces;
-    return full + (e->disk.size % DC_PACKING_PIECE != 0 || full == 0); /* never an empty file */
+    /* Even an empty disk has one piece, so that the file is never empty. */
+    return full + (e->disk.size % DC_PACKING_PIECE != 0 || full == 0);
 }
 
 uint64_t dc_exported_piece_start(const struct dc_exported_disk *e, uint64_t piece)
@@ -197,7 +201,7 @@ int dc_exported_read_unpacked(const struct dc_exported_disk *e, uint64_t piece, 
     return *ret > 0 ? dc_export_disk_read(&e->disk, at, to, len, err) : 0;
 }
 
-/* len bytes, of which there is one, not beyond the end. */
+/* Reads len bytes of a compressed file. The range must be non-empty and within the file. */
 static int read_packed(const struct dc_exported_disk *e, enum dc_export_format format,
                        uint64_t off, char *to, size_t len, struct dc_err *err)
 {

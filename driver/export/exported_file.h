@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * export/exported_file.h - a disk as the file that people download, in one of several formats.
+ * export/exported_file.h - presents a disk as a downloadable raw, qcow2, gzip or zstd file.
  *
- * The bytes of each are a function of the disk's bytes and the offset: nothing is stored, and any range can be read
- * again. Where a byte of a packed file comes from is known once all was packed; before that it is read by pieces of the
- * disk, from any of them.
+ * The file is generated on demand from the disk. Nothing is stored, and any range can be read
+ * again. A compressed file supports byte offsets only after one full pass. Until then it can be
+ * read piece by piece, starting at any piece.
  */
 #pragma once
 #include <stdbool.h>
@@ -26,68 +26,87 @@ enum dc_export_format {
     DC_EXPORT_FORMATS
 };
 
-/* "raw", "qcow2", "gzip", "zstd"; static. */
+/* Returns the static string "raw", "qcow2", "gzip" or "zstd". */
 const char *dc_export_format_name(enum dc_export_format format);
 /*
- * Of such a name, or of "tar", "tar.gz", "tar.zst", which a tree has (*ret_tree). DC_EXPORT_FORMATS: there is none.
+ * Parses a format name. Also accepts "tar", "tar.gz" and "tar.zst", which set *ret_tree.
+ * Returns DC_EXPORT_FORMATS for an unknown name.
  */
 enum dc_export_format dc_export_format_of(const char *name, bool *ret_tree);
-/* What the bytes depend on, but for the disk; static. */
+/*
+ * Returns the static version string of the compression library, on which the output bytes
+ * depend, or "".
+ */
 const char *dc_export_format_version(enum dc_export_format format);
 
-/* The disk in a packed format. */
+/* State for one compressed format of a disk. */
 struct dc_packed_disk {
-    const struct dc_packing *packing; /* NULL: it is not packed */
-    char zeros[4096];                 /* a piece without data   */
-    size_t zeros_len;                 /* 0: it is longer        */
-    /* Of one thread until measured is set, then never changed. */
+    const struct dc_packing *packing; /* NULL for uncompressed formats. */
+    char zeros[4096];                 /* The cached compressed form of an all-zero piece. */
+    size_t zeros_len;                 /* 0 if the compressed zeros did not fit. */
+    /* Written by one thread until `measured` is set, and read-only afterwards. */
     struct dc_packed_map map;
     _Atomic bool measured;
 };
 
 struct dc_exported_disk {
     struct dc_export_disk disk;
-    /* Of one thread until mapped is set, then never changed. Without them there is no QCOW2. */
+    /*
+     * Required for qcow2. Written by one thread until `mapped` is set, and read-only
+     * afterwards.
+     */
     struct dc_data_map map;
     struct dc_qcow2_layout qcow2;
     _Atomic bool mapped;
     struct dc_packed_disk packed[DC_EXPORT_FORMATS];
-    /* Of a tree, set before any piece is read. Zeroed: all but the last have DC_PACKING_PIECE. */
+    /*
+     * Piece boundaries for a directory tree, set before reading. If zeroed, all pieces but the
+     * last are DC_PACKING_PIECE bytes.
+     */
     struct dc_tree_cuts cuts;
 };
 
-/* path, opener: as for dc_export_disk_open(). */
+/* Opens a disk for export. See dc_export_disk_open() for path and opener. */
 int dc_exported_open(const char *path, const struct dc_tree_opener *opener,
                      const struct dc_export_watch *watch, struct dc_exported_disk *ret,
                      struct dc_err *err);
-/* For a caller that opens ret->disk itself. */
+/* Initialises *ret without opening ret->disk, which the caller does. */
 int dc_exported_init(struct dc_exported_disk *ret, struct dc_err *err);
-void dc_exported_close(struct dc_exported_disk *e); /* nobody reads any more */
+void dc_exported_close(struct dc_exported_disk *e); /* All readers must have finished. */
 
 bool dc_exported_ready(const struct dc_exported_disk *e, enum dc_export_format format);
-/* Bytes of the file. The format is ready, here and below. */
+/* Returns the size of the file. This and dc_exported_read() require dc_exported_ready(). */
 uint64_t dc_exported_size(const struct dc_exported_disk *e, enum dc_export_format format);
 
-/* So many zeros, and then len bytes in the buffer. */
+/* The result of a read: a run of `zeros` zero bytes, followed by len bytes in the buffer. */
 struct dc_export_piece {
     uint64_t zeros;
     size_t len;
 };
 /*
- * From off on, at most length bytes in all and cap in the buffer; nothing only at the end of the file. DC_BAD_INPUT:
- * off is beyond it.
+ * Reads up to `length` bytes at off, of which at most cap go into buf. The result is empty only
+ * at end of file. Fails with DC_BAD_INPUT if off is beyond the end.
  */
 int dc_exported_read(const struct dc_exported_disk *e, enum dc_export_format format,
                      uint64_t off, uint64_t length, void *buf, size_t cap,
                      struct dc_export_piece *ret, struct dc_err *err);
 
-/* Pieces that a file has, one behind the other, also while it is not ready; 0: it has none. */
+/*
+ * Returns the number of independently compressed pieces, or 0 for an uncompressed format. The
+ * format need not be ready.
+ */
 uint64_t dc_exported_pieces(const struct dc_exported_disk *e, enum dc_export_format format);
-/* Where in the disk one begins; behind the last, its size. */
+/*
+ * Returns the disk offset at which a piece starts, or the disk size for one past the last
+ * piece.
+ */
 uint64_t dc_exported_piece_start(const struct dc_exported_disk *e, uint64_t piece);
-/* One of them. to has DC_PACKING_MAX bytes. */
+/* Reads and compresses one piece. `to` must hold DC_PACKING_MAX bytes. */
 int dc_exported_read_piece(const struct dc_exported_disk *e, enum dc_export_format format,
                            uint64_t piece, void *to, size_t *ret, struct dc_err *err);
-/* What that is packed from, at most DC_PACKING_PIECE bytes. *ret 0: as many zeros as that, which were not read. */
+/*
+ * Reads one piece uncompressed, at most DC_PACKING_PIECE bytes. Sets *ret to 0 without reading
+ * if it is known to be a full piece of zeros.
+ */
 int dc_exported_read_unpacked(const struct dc_exported_disk *e, uint64_t piece, void *to,
                               size_t *ret, struct dc_err *err);

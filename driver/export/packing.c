@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* export/packing.c - a disk as gzip members or zstd frames, and where in such a file each piece begins. */
+/*
+ * export/packing.c - compresses pieces with gzip or zstd, and maps compressed offsets to
+ * pieces.
+ */
 #include "export/packing.h"
 
 #include <stdint.h>
@@ -9,14 +12,11 @@
 
 #include "decant/cleanup.h"
 
-/*
- * Pieces as gzip members, by zlib. ISA-L is faster, but does not always make the same bytes of the
- * same piece.
- */
+/* gzip uses zlib. ISA-L is faster, but its output is not deterministic. */
 
 #define LIBRARY   "zlib" ZLIB_VERSION
 #define LEVEL     1
-#define WITH_GZIP (15 + 16) /* the largest window, and a header; see deflateInit2 */
+#define WITH_GZIP (15 + 16) /* The largest window, with a gzip header. See deflateInit2(). */
 #define MEMORY    8
 
 static int pack_gzip(const void *from, size_t len, void *to, size_t *ret, struct dc_err *err)
@@ -37,7 +37,7 @@ static int pack_gzip(const void *from, size_t len, void *to, size_t *ret, struct
 const struct dc_packing dc_packing_gzip = {
     .name = "gzip", .library = LIBRARY, .pack = pack_gzip};
 
-/* --- Pieces as zstd frames, with their checksum --- */
+/* --- zstd frames with checksums --- */
 
 static void free_context(ZSTD_CCtx **c)
 {
@@ -62,9 +62,9 @@ static int pack_zstd(const void *from, size_t len, void *to, size_t *ret, struct
 const struct dc_packing dc_packing_zstd = {
     .name = "zstd", .library = ZSTD_VERSION_STRING, .pack = pack_zstd};
 
-/* --- Where in a packed file each piece of the disk begins --- */
+/* --- Mapping compressed offsets to pieces --- */
 
-#define ROW 64 /* pieces whose lengths are added up to find one */
+#define ROW 64 /* Pieces per stored offset. A lookup sums at most this many lengths. */
 
 int dc_packed_map_init(struct dc_packed_map *m, uint64_t pieces, struct dc_err *err)
 {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * export/packing.h - a piece of a disk as a gzip member or a zstd frame.
+ * export/packing.h - compresses each piece of a disk as a separate gzip member or zstd frame.
  *
- * A file of such pieces, one behind the other, is a file of that format (RFC 1952, section 2.2; RFC 8878, section 3), and
- * each piece can be made again alone. The same library makes the same bytes of the same piece.
+ * Concatenated pieces form a valid file (RFC 1952, section 2.2; RFC 8878, section 3), and each
+ * can be regenerated on its own. The output is deterministic for a given library version.
  */
 #pragma once
 #include <stddef.h>
@@ -11,37 +11,41 @@
 
 #include "decant/err.h"
 
-#define DC_PACKING_PIECE ((size_t)512 * 1024) /* of the disk in each, but for the last */
-/* What a piece has at most: what cannot be packed is stored. */
+/* Uncompressed size of every piece but the last. */
+#define DC_PACKING_PIECE ((size_t)512 * 1024)
+/* Maximum compressed size of a piece. Incompressible data is stored with a small overhead. */
 #define DC_PACKING_MAX (DC_PACKING_PIECE + 4096)
 
 struct dc_packing {
     const char *name;
-    const char *library; /* and its version: another one makes other bytes */
-    /* len: DC_PACKING_PIECE at most. to has DC_PACKING_MAX bytes. Any thread. */
+    const char *library; /* The library version. Another version may produce different bytes. */
+    /*
+     * Compresses up to DC_PACKING_PIECE bytes into `to`, which must hold DC_PACKING_MAX.
+     * Thread-safe.
+     */
     int (*pack)(const void *from, size_t len, void *to, size_t *ret, struct dc_err *err);
 };
 extern const struct dc_packing dc_packing_gzip, dc_packing_zstd;
 
 /*
- * Where in a packed file each piece of the disk begins.
- *
- *     init -> add, piece by piece -> find
+ * Maps offsets in a compressed file to pieces. Add all pieces in order before searching. Takes
+ * 8 MiB for a 1 TiB disk.
  */
-
-/* 8 MiB for 1 TiB, in pieces of DC_PACKING_PIECE. */
 struct dc_packed_map {
     uint64_t pieces, added;
-    uint64_t end;      /* bytes of those that were added */
-    uint32_t *lengths; /* of each piece                  */
-    uint64_t *starts;  /* of the first piece of each row */
+    uint64_t end;      /* Total compressed size of the pieces added so far. */
+    uint32_t *lengths; /* Compressed size of each piece. */
+    uint64_t *starts;  /* Offset of every 64th piece. */
 };
 
-/* DC_NO_MEMORY. */
+/* Can fail with DC_NO_MEMORY. */
 int dc_packed_map_init(struct dc_packed_map *m, uint64_t pieces, struct dc_err *err);
-void dc_packed_map_done(struct dc_packed_map *m); /* one that is zeroed is allowed */
+void dc_packed_map_done(struct dc_packed_map *m); /* Accepts a zeroed struct. */
 
-/* The next piece has so many bytes. There are no more than was said. */
+/* Records the compressed size of the next piece. Call this at most `pieces` times. */
 void dc_packed_map_add(struct dc_packed_map *m, size_t len);
-/* The piece that has this byte, below m->end, and where it begins. */
+/*
+ * Returns the piece that contains off, which must be less than m->end, and sets *ret_start to
+ * its offset.
+ */
 uint64_t dc_packed_map_find(const struct dc_packed_map *m, uint64_t off, uint64_t *ret_start);

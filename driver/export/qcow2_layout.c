@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * export/qcow2_layout.c - a disk as a qcow2 image that exists nowhere: where each byte of it comes from is computed.
- */
+/* export/qcow2_layout.c - generates any range of a qcow2 image from a raw disk. */
 #include "export/qcow2_layout.h"
 
 #include <stdlib.h>
@@ -11,9 +9,9 @@
 #include "decant/cleanup.h"
 
 #define CLUSTER        DC_EXPORT_CLUSTER
-#define ENTRIES        (CLUSTER / 8) /* in a cluster of a table */
-#define REFCOUNTS      (CLUSTER / 2) /* in a refcount block     */
-#define COPIED         (1ull << 63)  /* its refcount is one     */
+#define ENTRIES        (CLUSTER / 8) /* Table entries per cluster. */
+#define REFCOUNTS      (CLUSTER / 2) /* Refcounts per block. */
+#define COPIED         (1ull << 63)  /* Flags a cluster whose refcount is exactly one. */
 #define HEADER_LENGTH  104u
 #define REFCOUNT_ORDER 4u /* 2^4 bits */
 
@@ -58,7 +56,7 @@ int dc_qcow2_layout_init(struct dc_qcow2_layout *q, const struct dc_data_map *ma
     q->l1 = 1;
     q->refcounts = q->l1 + divide_up(q->l1_entries, ENTRIES);
     others = q->refcounts + q->tables[q->l1_entries] + map->data;
-    /* Refcounts have refcounts themselves: until they cover all. */
+    /* Refcount blocks need refcounts too, so iterate until they cover the whole image. */
     do {
         all = others + table + blocks;
         blocks = divide_up(all, REFCOUNTS);
@@ -77,7 +75,7 @@ void dc_qcow2_layout_done(struct dc_qcow2_layout *q)
     *q = (struct dc_qcow2_layout){0};
 }
 
-/* --- One cluster that is no data; `to` is zeroed --- */
+/* --- Generating one metadata cluster into a zeroed buffer --- */
 
 static void write_header(const struct dc_qcow2_layout *q, uint64_t disk_size, uint8_t *to)
 {
@@ -118,7 +116,7 @@ static void write_refcounts(const struct dc_qcow2_layout *q, uint64_t part, uint
         put_be(to + (i - first) * 2, 1, 2);
 }
 
-/* The entry of the L1 table whose L2 table has n others before it. */
+/* Returns the L1 entry that points to the nth L2 table, counting from 0. */
 static uint64_t find_l1_entry(const struct dc_qcow2_layout *q, uint64_t n)
 {
     uint64_t first = 0, end = q->l1_entries;
@@ -161,7 +159,7 @@ static void write_table(const struct dc_qcow2_layout *q, const struct dc_data_ma
         write_l2(q, map, cluster - q->l2, to);
 }
 
-/* --- Any bytes --- */
+/* --- Reading any range --- */
 
 static int read_table(const struct dc_qcow2_layout *q, const struct dc_data_map *map,
                       uint64_t disk_size, uint64_t off, void *to, size_t len,
@@ -176,7 +174,7 @@ static int read_table(const struct dc_qcow2_layout *q, const struct dc_data_map 
     return 0;
 }
 
-/* Of one cluster; the last one of the disk may have less. */
+/* Reads from one data cluster, padding with zeros beyond the end of the disk. */
 static int read_data(const struct dc_export_disk *disk, uint64_t cluster, uint64_t within,
                      void *to, size_t len, struct dc_err *err)
 {

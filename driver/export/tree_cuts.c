@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* export/tree_cuts.c - the tar file of a tree in blocks that survive shifts. Other rules here would make every block a changed one, once. */
+/*
+ * export/tree_cuts.c - chooses shift-resistant block boundaries in a tar archive. Changing
+ * these rules would make the next incremental backup store every block again.
+ */
 #include "export/tree_cuts.h"
 
 #include <stdlib.h>
@@ -8,21 +11,21 @@
 #include "base/num.h"
 #include "export/packing.h"
 
-/* A block of a tar file has at least so many bytes, and so each of its pieces has one. */
+/* Blocks are at least one 512-byte tar record long, so this limit keeps pieces non-empty. */
 #define BLOCK_PIECES_MAX 512u
 
-/* A block costs some 80 bytes in every index, which is 1 % of this. */
+/* Each block adds about 80 bytes to every index, which is 1 % of this size. */
 #define SMALL_BLOCK (8 * DC_KIB)
 
 struct cutting {
     uint64_t *starts;
     size_t n, max;
-    uint64_t block; /* bytes, at most */
-    uint64_t small; /* bytes of a block of small files, on average */
-    uint64_t at;    /* of the last cut */
+    uint64_t block; /* Maximum block size. */
+    uint64_t small; /* Average size of a block of small files. */
+    uint64_t at;    /* Offset of the last boundary. */
 };
 
-/* False: there are too many blocks. */
+/* Adds blocks up to offset `at`. Returns false if there are too many. */
 static bool cut_at(struct cutting *c, uint64_t at)
 {
     for (; c->at < at; c->at = DC_MIN(c->at + c->block, at)) {

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * export/tree_cuts.h - the tar file of a tree in blocks that stay the same when files before them come, go or change their size.
+ * export/tree_cuts.h - splits a file tree's tar archive into blocks that stay the same when
+ * earlier files are added, removed or resized.
  *
- * A cut is made around the content of a large file, and before the header of a small one by a hash of its path, more likely
- * the larger it is. What is longer than a block between two cuts is divided from its beginning. No
- * content is read for this, so bytes that are inserted into a large file move the rest of that file.
+ * The contents of a large file get a boundary on each side. A small file gets one before its
+ * header depending on a hash of its path, with a probability proportional to its size. Longer
+ * stretches are split into fixed-size blocks. File contents are not read, so an insertion into
+ * a large file shifts the rest of that file.
  */
 #pragma once
 #include <stdbool.h>
@@ -15,18 +17,25 @@
 
 struct dc_tar_file;
 
-/* A zeroed one is no cut. */
+/* Block boundaries in a tar archive. A zeroed struct has none. */
 struct dc_tree_cuts {
-    uint64_t *starts; /* of each block, and the size of the tar file; 8 bytes a block */
+    uint64_t *starts; /* The offset of each block, followed by the archive's size. */
     size_t blocks;
-    uint64_t block_pieces; /* equal parts of each block, of DC_PACKING_PIECE at most */
+    /* Each block is divided into this many equal pieces of at most DC_PACKING_PIECE. */
+    uint64_t block_pieces;
 };
 
-/* Into no more than max_blocks, as small as that allows. *ret is zeroed if a block would need more than 256 MiB. */
+/*
+ * Splits the archive into the smallest blocks that keep their number within max_blocks. *ret is
+ * zeroed if blocks would have to exceed 256 MiB.
+ */
 int dc_tree_cuts_make(const struct dc_tar_file *tar, size_t max_blocks,
                       struct dc_tree_cuts *ret, struct dc_err *err);
-/* Whether cuts that another process has made can be used as those from here, for a tar file of this size. */
+/* Validates boundaries received from another process, for an archive of this size. */
 bool dc_tree_cuts_are_sound(const struct dc_tree_cuts *c, uint64_t size);
 void dc_tree_cuts_done(struct dc_tree_cuts *c);
-/* In the tar file; of the piece behind the last, its size. No piece is empty. */
+/*
+ * Returns a piece's offset in the archive, or the archive's size for one past the last piece.
+ * Pieces are never empty.
+ */
 uint64_t dc_tree_cuts_start(const struct dc_tree_cuts *c, uint64_t piece);

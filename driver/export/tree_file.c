@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* export/tree_file.c - one file of an exported tree, or a page that links to what a directory holds. */
+/*
+ * export/tree_file.c - serves a single file of an exported tree, or an HTML index of a
+ * directory.
+ */
 #include "export/tree_file.h"
 
 #include <dirent.h>
@@ -18,7 +21,7 @@
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 
-/* Some 100,000 names. */
+/* Room for about 100,000 names. */
 #define PAGE_MAX (16 * DC_MIB)
 
 static void add_text(struct dc_buf *page, const char *name)
@@ -46,7 +49,7 @@ static int compare_names(const struct dirent **a, const struct dirent **b)
     return strcmp((*a)->d_name, (*b)->d_name);
 }
 
-/* Only what can be downloaded. */
+/* Adds a link if the entry is a regular file or directory. */
 static void add_entry(struct dc_buf *page, int dir, const char *name, bool top)
 {
     struct stat st;

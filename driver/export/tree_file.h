@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * export/tree_file.h - one file of an exported tree, or a page that links to what a directory holds.
+ * export/tree_file.h - serves a single file of an exported tree, or an HTML index of a
+ * directory.
  *
- * A page is as that of other web servers, so that programs that follow links get all files.
+ * The index resembles those of common web servers, so recursive downloaders find all files.
  */
 #pragma once
 #include <stdbool.h>
@@ -15,14 +16,15 @@ struct dc_tar_file;
 
 struct dc_tree_file {
     uint64_t size;
-    uint64_t len;     /* that were read */
-    bool is_page;     /* of a directory */
-    char version[56]; /* another one whenever it was written: hex digits and dots */
+    uint64_t len;     /* Bytes read. */
+    bool is_page;     /* The data is a directory's HTML index. */
+    char version[56]; /* Hex digits and dots. Changes whenever the file is modified. */
 };
 
 /*
- * At most cap bytes from off on. path: relative; "" is the tree itself. UNSUPPORTED: there is nothing, or nothing that can be read, as
- * links are not followed. BAD_INPUT: it ends before off, and cap is not 0.
+ * Reads up to cap bytes at off. path is relative, with "" for the root. Fails with
+ * DC_UNSUPPORTED if it is missing or not downloadable (symlinks are not followed), and with
+ * DC_BAD_INPUT if cap is non-zero and off is beyond the end.
  */
 int dc_tree_file_read(const struct dc_tar_file *tar, const char *path, uint64_t off, void *to,
                       size_t cap, struct dc_tree_file *ret, struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* export/tree_reader.c - the reader that works in its own process. */
+/* export/tree_reader.c - the in-process tree reader. */
 #include "export/tree_reader.h"
 
 #include <dirent.h>
@@ -14,7 +14,7 @@
 
 struct own_reader {
     struct dc_tree_reader base;
-    struct dc_tar_file *tar; /* NULL: it is not listed */
+    struct dc_tar_file *tar; /* NULL until list() is called. */
     char directory[];
 };
 
@@ -23,9 +23,9 @@ static struct own_reader *own_of(struct dc_tree_reader *r)
     return dc_container_of(r, struct own_reader, base);
 }
 
-/* --- Beside disk.img --- */
+/* --- Finding what exists besides disk.img --- */
 
-/* All but disk.img. */
+/* Records every entry other than disk.img as omitted. */
 static int note_other_files(int dir, struct dc_left_out *left, struct dc_err *err)
 {
     dc_autoclose int own = openat(dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -43,7 +43,7 @@ static int note_other_files(int dir, struct dc_left_out *left, struct dc_err *er
     return errno == 0 ? 0 : dc_fail(err, DC_DEVICE, errno, "read the directory of the volume");
 }
 
-/* *ret_any is set if it has some that only a tar file keeps. */
+/* Sets *ret_any if the entry has extended attributes, which only a tar file would preserve. */
 static int note_attributes(int dir, const char *name, struct dc_left_out *left, bool *ret_any,
                            struct dc_err *err)
 {
@@ -112,7 +112,7 @@ static int pack_files(struct dc_tree_reader *r, const struct dc_export_watch *wa
                       const struct dc_pack_out *out, char ret_left_out[DC_LEFT_OUT_SIZE],
                       struct dc_err *err)
 {
-    (void)watch; /* each file puts something out */
+    (void)watch; /* Every file produces output, and the output callback can cancel. */
     return dc_pack_write(own_of(r)->directory, out, ret_left_out, err);
 }
 

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * export/tree_reader.h - all that reads the files of a volume, for exports and clones: in this process, or in a confined one.
+ * export/tree_reader.h - the interface through which exports and clones read a volume's files,
+ * either in this process or in a sandbox.
  *
  *   open -> [find_rest] -> list -> read, cut, read_file ... -> close
  *   open -> pack -> close
  *
- * The thread that opens one outlives it. After list, any number of threads may call it.
+ * The thread that opens a reader must outlive it. After list(), any number of threads may use
+ * it.
  */
 #pragma once
 #include "archive/pack.h"
@@ -18,24 +20,32 @@ struct dc_tree_reader {
 };
 
 struct dc_tree_reader_ops {
-    /* What an export of disk.img alone lacks. *ret_is_all: a tar file would keep nothing more. */
+    /*
+     * Describes what an export of only disk.img would omit. *ret_is_all is true if a tar file
+     * would preserve nothing more.
+     */
     int (*find_rest)(struct dc_tree_reader *r, char ret_left_out[DC_LEFT_OUT_SIZE],
                      bool *ret_is_all, struct dc_err *err);
-    /* As dc_tar_file_open(), with the size of that file and what it lacks. */
+    /*
+     * Scans the tree like dc_tar_file_open(), and returns the archive's size and what it omits.
+     */
     int (*list)(struct dc_tree_reader *r, const struct dc_export_watch *watch,
                 uint64_t *ret_size, char ret_left_out[DC_LEFT_OUT_SIZE], struct dc_err *err);
-    /* As dc_tar_file_read(), dc_tree_cuts_make() and dc_tree_file_read(). */
+    /* These work like dc_tar_file_read(), dc_tree_cuts_make() and dc_tree_file_read(). */
     int (*read)(struct dc_tree_reader *r, uint64_t off, void *to, size_t len,
                 struct dc_err *err);
     int (*cut)(struct dc_tree_reader *r, size_t max_blocks, struct dc_tree_cuts *ret,
                struct dc_err *err);
     int (*read_file)(struct dc_tree_reader *r, const char *path, uint64_t off, void *to,
                      size_t cap, struct dc_tree_file *ret, struct dc_err *err);
-    /* As dc_pack_write(). watch ends a reader that puts nothing out. */
+    /*
+     * Streams the tree like dc_pack_write(). `watch` can cancel a reader that produces no
+     * output.
+     */
     int (*pack)(struct dc_tree_reader *r, const struct dc_export_watch *watch,
                 const struct dc_pack_out *out, char ret_left_out[DC_LEFT_OUT_SIZE],
                 struct dc_err *err);
-    /* -1: it has ended, and no call can succeed. It does not wait. */
+    /* Fails if the reader has died, so that no call can succeed. Does not block. */
     int (*check)(struct dc_tree_reader *r, struct dc_err *err);
     void (*close)(struct dc_tree_reader *r);
 };
@@ -46,8 +56,8 @@ struct dc_tree_opener {
     const void *arg;
 };
 
-/* opener NULL: it reads in this process. */
+/* Opens a reader. If opener is NULL, it runs in this process. */
 int dc_tree_reader_open(const struct dc_tree_opener *opener, const char *directory,
                         struct dc_tree_reader **ret, struct dc_err *err);
-/* Makes *r NULL, which it may be. */
+/* Closes *r, if it is not NULL, and sets it to NULL. */
 void dc_tree_reader_close_at(struct dc_tree_reader **r);

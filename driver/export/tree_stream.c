@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* export/tree_stream.c - a thread between a reader and a pair of sockets. */
+/* export/tree_stream.c - a thread that writes a tar archive into a socket pair. */
 #include "export/tree_stream.h"
 
 #include <errno.h>
@@ -13,11 +13,11 @@
 #include "decant/log.h"
 
 struct dc_tree_stream {
-    int out, in; /* the two ends: the thread sends, others read */
+    int out, in; /* The thread writes to `out`, and the consumer reads from `in`. */
     const struct dc_tree_opener *opener;
     struct dc_threads thread;
     atomic_bool unwanted;
-    struct dc_err err; /* the thread's, until it is joined */
+    struct dc_err err; /* Owned by the thread until it is joined. */
     char directory[];
 };
 
@@ -104,7 +104,7 @@ int dc_tree_stream_end(struct dc_tree_stream *s, struct dc_err *err)
     if (!s)
         return 0;
     s->unwanted = true;
-    dc_close_at(&s->in); /* a send that waits fails */
+    dc_close_at(&s->in); /* This makes a blocked send() fail. */
     dc_threads_join(&s->thread);
     const struct dc_err how = s->err;
     free_stream_at(&s);

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/bucket.c - a disk to an object of a bucket.
+ * push/bucket.c - uploads a disk to an object store.
  *
- *     [earlier index] -> unfinished upload, or another one -> parts, some at a time -> object -> [index]
+ *   [read base index] -> resume or start upload -> send parts -> complete -> [write index]
  *
- * The reader's thread makes the parts in their order. Which of them the store has already is known by their checksums, so that
- * nothing has to be remembered here, and a disk that was written meanwhile does no harm.
+ * A reader thread produces the parts in order. Parts that the store already has are recognised
+ * by checksum, so resuming needs no local state and is safe even if the disk has changed.
  *
- * A part's checksum is signed before its first byte is sent. Where memory does not hold a part
- * for each connection, parts are therefore read twice: measured by the reader's thread, and made
- * again by the loop's while they are sent. More connections are only kept if they pay for that.
+ * A part's checksum must be signed before the part is sent. If there is not enough memory for
+ * one part per connection, each part is read twice: by the reader thread for its checksum, and
+ * by the loop thread while sending. Extra connections are kept only if they outweigh that cost.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,31 +36,32 @@
 #include "push/written.h"
 
 /*
- * The blocks of a compressed disk that a chain does not have, as a file.
+ * Streams the blocks of a compressed disk that the backup chain does not have yet.
  *
- * A block is one piece of the compressed disk, or several where the index would be too long. It is unchanged if
- * it has the checksum that the index has for the same place; of a tree of files (export/tree_cuts.h), for any place. The index is
- * corrected meanwhile, and at the end describes this disk.
+ * A block is one compressed piece, or several if the index would otherwise be too long. It is
+ * unchanged if its checksum matches the index entry at the same position or, for a file tree
+ * (see export/tree_cuts.h), at any position. The index is updated along the way, and finally
+ * describes this disk.
  *
- * A block that turns out to differ is compressed a second time, so that none has to be kept in memory.
+ * A changed block is compressed a second time, so that no block has to be held in memory.
  */
 
 struct dc_changed_blocks {
     struct dc_disk_file *file;
-    struct dc_chain_index *index; /* its last object is this file */
-    struct dc_block_set earlier;  /* of a tree: the blocks that the index had */
+    struct dc_chain_index *index; /* The index's last object is the one being written. */
+    struct dc_block_set earlier;  /* For a file tree, the blocks of the base index. */
     uint64_t pieces, block_pieces;
-    size_t block;       /* that is read                              */
-    uint64_t next, end; /* of its pieces, those that are still to be handed out */
-    uint64_t block_len; /* of those that were */
-    bool
-        *has_block; /* of each: it is in this file; set before any of its bytes is handed out */
+    size_t block;       /* Number of the current block. */
+    uint64_t next, end; /* The current block's remaining pieces. */
+    uint64_t block_len; /* Compressed size of the current block so far. */
+    /* Whether each block is part of this stream. Set before any of its bytes are returned. */
+    bool *has_block;
     struct dc_digest *of_block, *of_disk, *trial;
-    _Atomic uint64_t disk_done; /* bytes of the disk that were read; for any thread */
-    uint64_t unchanged;         /* bytes of the compressed disk that were left out  */
+    _Atomic uint64_t disk_done; /* Disk bytes read so far. Any thread may read this. */
+    uint64_t unchanged;         /* Compressed bytes skipped as unchanged. */
 };
 
-/* file has a packed format. Both are borrowed. */
+/* file must have a compressed format. Both file and index are borrowed. */
 static int changed_blocks_init(struct dc_changed_blocks *c, struct dc_disk_file *file,
                                struct dc_chain_index *index, struct dc_err *err)
 {
@@ -75,7 +76,7 @@ static int changed_blocks_init(struct dc_changed_blocks *c, struct dc_disk_file 
                                     .block_pieces = cuts->blocks > 0 ? cuts->block_pieces : 1};
     if (cuts->blocks > 0)
         dc_block_set_take(index, &c->earlier);
-    /* Powers of two: a disk that grows a little keeps its blocks. */
+    /* Use powers of two, so that block boundaries survive when a disk grows slightly. */
     while (c->block_pieces * DC_CHAIN_BLOCKS_MAX < c->pieces)
         c->block_pieces *= 2;
     if (c->block_pieces * DC_PACKING_MAX > UINT32_MAX)
@@ -90,7 +91,7 @@ static int changed_blocks_init(struct dc_changed_blocks *c, struct dc_disk_file 
     return 0;
 }
 
-/* a zeroed one is allowed */
+/* Accepts a zeroed struct. */
 static void changed_blocks_done(struct dc_changed_blocks *c)
 {
     free(c->has_block);
@@ -118,14 +119,18 @@ static struct dc_file_place changed_blocks_place(const void *arg)
     return (struct dc_file_place){c->next, 0};
 }
 
-/* After the end: the checksum of the whole compressed disk. */
+/* Returns the checksum of the whole compressed disk, once the stream has ended. */
 static int changed_blocks_digest(const struct dc_changed_blocks *c, char ret[DC_DIGEST_TEXT],
                                  struct dc_err *err)
 {
     return dc_digest_finish(c->of_disk, ret, err);
 }
 
-/* Into the buffer of the file, the checksum of the block, and whole. With a key there is no whole, and a trial packs nothing. */
+/*
+ * Compresses a piece into the file's buffer, and adds it to the block's checksum and to
+ * `whole`. With encryption, `whole` is not updated, and the comparison pass (c->trial) skips
+ * compression.
+ */
 static int pack_piece(struct dc_changed_blocks *c, uint64_t piece, struct dc_digest *whole,
                       size_t *ret, struct dc_err *err)
 {
@@ -140,7 +145,7 @@ static int pack_piece(struct dc_changed_blocks *c, uint64_t piece, struct dc_dig
     return dc_digest_add(whole, f->piece, *ret, err);
 }
 
-/* Length and checksum of what was packed since the last time. */
+/* Returns the length and checksum of the current block, and resets both. */
 static int measure_block(struct dc_changed_blocks *c, struct dc_chain_block *ret,
                          struct dc_err *err)
 {
@@ -156,7 +161,7 @@ static void end_block(struct dc_changed_blocks *c)
     c->disk_done = dc_exported_piece_start(&c->file->disk, c->end);
 }
 
-/* NULL: the chain does not have it. */
+/* Returns the chain's existing copy of a block, or NULL. */
 static const struct dc_chain_block *find_unchanged(const struct dc_changed_blocks *c,
                                                    const struct dc_chain_block *is)
 {
@@ -193,7 +198,10 @@ static int skip_if_unchanged(struct dc_changed_blocks *c, const struct dc_export
     return 0;
 }
 
-/* The first block counts as changed, as an object cannot be empty. At the end of the disk, next stays end. */
+/*
+ * Skips to the next changed block. Block 0 always counts as changed, because an object cannot
+ * be empty. At the end of the disk, c->next equals c->end.
+ */
 static int find_changed_block(struct dc_changed_blocks *c, const struct dc_export_watch *watch,
                               struct dc_err *err)
 {
@@ -211,7 +219,8 @@ static int read_changed_piece(struct dc_changed_blocks *c, struct dc_err *err)
     struct dc_chain_block block = {.object = c->index->n_objects - 1};
     struct dc_chain_object *own = &c->index->objects[block.object];
 
-    if (!c->has_block[c->block]) /* afterwards another thread may read it */
+    /* Write the flag only once, because another thread may read it afterwards. */
+    if (!c->has_block[c->block])
         c->has_block[c->block] = true;
     if (pack_piece(c, c->next++, c->of_disk, &c->file->piece_len, err) != 0)
         return -1;
@@ -227,7 +236,7 @@ static int read_changed_piece(struct dc_changed_blocks *c, struct dc_err *err)
     return 0;
 }
 
-/* As struct dc_part_file has them; arg: a struct dc_changed_blocks. */
+/* The read callback of struct dc_part_file. arg is a struct dc_changed_blocks. */
 static int changed_blocks_read(void *arg, const struct dc_export_watch *watch, void *to,
                                size_t cap, size_t *ret, struct dc_err *err)
 {
@@ -245,60 +254,67 @@ static int changed_blocks_read(void *arg, const struct dc_export_watch *watch, v
     f->piece_used += *ret;
     if (*ret > 0)
         return 0;
-    c->index->n_blocks = c->block; /* the disk may have been longer */
+    c->index->n_blocks = c->block; /* Drop leftover blocks if the disk has shrunk. */
     return dc_export_disk_check(&f->disk.disk, err);
 }
 
 /* --- The push --- */
 
-/* All parts but the last need 5 MiB. Equal ones are asked for by some stores. */
+/*
+ * S3 requires at least 5 MiB for all parts but the last. Some stores also require equal sizes.
+ */
 #define PART_MIN (8 * DC_MIB)
 #define PART_MAX (5 * DC_GIB)
 enum { CONNECTIONS_FIRST = 4 };
-#define MEMORY      (64 * DC_MIB)
-#define LANE_MEMORY DC_MIB /* of a connection whose part is read again */
+#define MEMORY (64 * DC_MIB)
+/* Memory per connection when parts are re-read instead of buffered. */
+#define LANE_MEMORY DC_MIB
 
-/* A connection: the part that it sends, or none. */
+/* One upload connection and the part that it is sending, if any. */
 struct lane {
     struct dc_store_call call;
     struct dc_part *part;
-    struct dc_call_stream stream; /* of a part that was only measured */
+    struct dc_call_stream stream; /* The request body if the part is not buffered. */
     struct dc_rereading rereading;
-    struct dc_resealing resealing; /* zeroed: there is no key */
+    struct dc_resealing resealing; /* Zeroed without encryption. */
 };
 
 struct push {
     const struct dc_push_spec *spec;
     struct dc_store *store;
     struct dc_store_folder folder;
-    char *blocks; /* of a chain: the name of the object with its blocks */
+    char *blocks; /* For a chain, the name of the object that stores the blocks. */
     struct dc_disk_file file;
     struct dc_chain_index index;
-    struct dc_base_versions versions; /* of the objects of the index */
-    struct dc_object object;          /* once it is there */
-    struct dc_changed_blocks changes; /* is sent instead of the file; zeroed: it is no chain */
-    struct dc_sealed_file sealed;     /* of one of the two; zeroed: there is no key */
+    /* Fingerprints of the objects that the index references. */
+    struct dc_base_versions versions;
+    struct dc_object object; /* Set when the upload is complete. */
+    /* For a chain, uploaded instead of `file`. Otherwise zeroed. */
+    struct dc_changed_blocks changes;
+    struct dc_sealed_file sealed; /* Encrypts `file` or `changes`. Zeroed without encryption. */
     struct dc_unfinished to;
     struct dc_part_reader *reader;
     struct lane *lanes;
-    unsigned n_lanes, parts; /* parts: that were read */
-    unsigned n_held;         /* parts that exist at once */
-    struct dc_width width;   /* how many lanes get a part */
-    struct round {           /* of as many parts as that */
+    unsigned n_lanes, parts; /* `parts` counts the parts read so far. */
+    unsigned n_held;         /* Number of parts allocated at a time. */
+    struct dc_width width;   /* Tunes how many connections are used. */
+    /* A throughput measurement, which lasts for one part per connection. */
+    struct round {
         uint64_t since_ms, bytes;
         unsigned parts;
         bool is_refused;
-        uint64_t starved_ms; /* for which a lane has waited for the reader */
+        uint64_t starved_ms; /* Time that connections spent waiting for the reader. */
     } round;
     bool replaces_chain;
-    struct dc_err new_chain; /* as in the result */
+    struct dc_err new_chain; /* Why the base backup could not be continued. */
     struct dc_push_result result;
 };
 
 static void report(struct push *p)
 {
     p->result.progress.waits = p->store->waits;
-    if (p->changes.file) /* it goes on without any part */
+    /* Skipping unchanged blocks is progress even though no part is sent. */
+    if (p->changes.file)
         p->result.progress.disk = changed_blocks_disk(&p->changes);
     if (p->spec->progress)
         p->spec->progress(p->spec->arg, &p->result.progress);
@@ -340,8 +356,9 @@ static void start_part(struct push *p, struct lane *l, struct dc_part *part)
 }
 
 /*
- * One part more than connections, so that the next one is read while the others are sent. More
- * than the first few are kept only in memory that was given for them.
+ * Allocates one more part than there are connections, so that reading overlaps sending. Beyond
+ * the initial connection count, parts are buffered only if an explicit memory budget covers
+ * them.
  */
 static void set_parts(struct push *p)
 {
@@ -354,7 +371,10 @@ static void set_parts(struct push *p)
     dc_part_reader_set_parts(p->reader, p->n_held, keeps);
 }
 
-/* Parts take seconds, and end together: a look at the rate waits for one of each connection. */
+/*
+ * Accounts for a sent part and tunes the connection count. Parts take seconds and tend to
+ * finish together, so each sample covers one part per connection.
+ */
 static void count_in_round(struct push *p, const struct lane *l)
 {
     const uint64_t now_ms = dc_clock_ms(), taken_ms = now_ms - p->round.since_ms + 1;
@@ -379,21 +399,27 @@ static void count_in_round(struct push *p, const struct lane *l)
     p->round = (struct round){.since_ms = now_ms};
 }
 
-/* The part that this connection has sent is there, or it has failed. */
+/* Handles a part upload that has succeeded or failed. */
 static int end_part(struct push *p, struct lane *l, struct dc_err *err)
 {
     *err = l->call.err;
     if (err->kind != DC_OK)
         return -1;
     p->result.progress.retries += l->call.tries;
-    count_in_round(p, l); /* first, so that the part makes room for those of another kind */
+    /*
+     * This comes first, so that a change in buffering mode applies when the part is returned.
+     */
+    count_in_round(p, l);
     dc_store_end(&l->call);
     count_part(p, l->part);
     dc_part_reader_put_back(p->reader, dc_steal(l->part));
     return 0;
 }
 
-/* Give this connection the next part that the store does not have. *ret_ended: there is none, and none will come. */
+/*
+ * Starts sending the next part that the store lacks. Sets *ret_ended when there are no more
+ * parts.
+ */
 static int feed_lane(struct push *p, struct lane *l, bool *ret_ended, struct dc_err *err)
 {
     struct dc_part *part;
@@ -418,7 +444,10 @@ static int feed_lane(struct push *p, struct lane *l, bool *ret_ended, struct dc_
     return err->kind == DC_OK ? 0 : -1;
 }
 
-/* The store has refused the checksum that the upload was begun with: the parts on their way go into another one. */
+/*
+ * Restarts the upload with MD5 after the store rejected SHA-256, and resends the parts in
+ * flight.
+ */
 static int leave_sha256(struct push *p, struct dc_err *err)
 {
     for (unsigned i = 0; i < p->n_lanes; i++)
@@ -491,13 +520,16 @@ static int check_object(struct push *p, struct dc_err *err)
     memcpy(w.digest, p->result.digest, sizeof w.digest);
     memcpy(w.version, p->object.version, sizeof w.version);
     if (w.reads_back)
-        on_checked(p, 1); /* it begins */
+        on_checked(p, 1); /* A non-zero value signals that verification has begun. */
     return dc_written_check(&p->folder, &w, err);
 }
 
 /* --- Chains --- */
 
-/* Before the push, during which the locks that the earlier objects have might end. */
+/*
+ * Extends the locks of the base objects before uploading, since they could expire during the
+ * push.
+ */
 static int lock_earlier_objects(struct push *p, struct dc_err *err)
 {
     if (dc_lock_chain(&p->folder, &p->index, err) == 0)
@@ -551,7 +583,8 @@ static int end_chain(struct push *p, struct dc_err *err)
     dc_autobuf struct dc_buf text = {0};
     struct dc_written w = {.name = p->store->name, .reads_back = p->spec->read_back};
 
-    dc_part_reader_free(dc_steal(p->reader)); /* its memory is for the text */
+    /* Free the part buffers to make room for the index text. */
+    dc_part_reader_free(dc_steal(p->reader));
     dc_block_set_done(&p->changes.earlier);
     if (dc_chain_set_version(&p->index, p->index.n_objects - 1, p->object.version, err) != 0 ||
         write_index(p, &text, err) != 0 ||
@@ -568,7 +601,10 @@ static int end_chain(struct push *p, struct dc_err *err)
 
 /* --- Complete backups --- */
 
-/* Whoever pushes: a person, another export, or the agent of one that was given up. */
+/*
+ * Refuses to overwrite a complete backup, whether the push comes from a user, another export,
+ * or the agent of an abandoned export.
+ */
 static int refuse_backup(const struct dc_store_folder *f, const char *name, struct dc_err *err)
 {
     const int len = dc_blocks_volume_len(name);
@@ -591,7 +627,10 @@ static int refuse_backup(const struct dc_store_folder *f, const char *name, stru
                    dc_folder_show(f, name));
 }
 
-/* Before the upload and again at its end, as other backups may have been stored meanwhile. */
+/*
+ * Checks that the target may be written. Runs before and after the upload, since other backups
+ * may be stored in between.
+ */
 static int check_target(struct push *p, struct dc_err *err)
 {
     if (refuse_backup(&p->folder, p->to.name, err) != 0)
@@ -601,7 +640,10 @@ static int check_target(struct push *p, struct dc_err *err)
                : 0;
 }
 
-/* A chain that is replaced keeps its marker, and so its date, until the new one is complete. */
+/*
+ * When a chain is replaced, it keeps its old marker, and thus its date, until the new data is
+ * complete.
+ */
 static int write_marker(const struct push *p, struct dc_err *err)
 {
     if (!p->spec->is_standalone || !p->blocks)
@@ -611,7 +653,7 @@ static int write_marker(const struct push *p, struct dc_err *err)
                                       p->result.tree, err);
 }
 
-/* --- The whole --- */
+/* --- Running a push --- */
 
 static bool is_stopped(void *arg, struct dc_err *err)
 {
@@ -683,13 +725,19 @@ static int fill_upload(struct push *p, struct dc_err *err)
     return dc_unfinished_complete(&p->to, p->parts, &p->object, err);
 }
 
-/* Parts that an earlier push has encrypted are of no use: its file key must not serve again for what may be other data. */
+/*
+ * Encrypted uploads are never resumed, because reusing a file key for possibly different data
+ * is unsafe.
+ */
 static int begin_upload(struct push *p, struct dc_err *err)
 {
     return p->to.upload.id && !p->spec->to.key ? 0 : dc_unfinished_begin(&p->to, err);
 }
 
-/* The parts of a push that fails stay for the next one, unless that could not use them: stores charge for them. */
+/*
+ * After a failure, uploaded parts are kept for the next push. If it could not use them, the
+ * upload is aborted, since stores charge for parts.
+ */
 static int push_parts(struct push *p, struct dc_err *err)
 {
     p->to.upload.part_bytes = part_size(p);

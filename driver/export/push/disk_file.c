@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * push/disk_file.c - a disk, or a tree of files, as a file in one of the formats of exports, from its first byte to its last.
- */
+/* push/disk_file.c - reads a disk or file tree sequentially in one of the export formats. */
 #include "push/disk_file.h"
 
 #include <stdlib.h>
@@ -27,7 +25,7 @@ int dc_disk_file_open(const char *path, enum dc_export_format format,
         (content == DC_PUSH_IMAGE ? dc_export_disk_open_image : dc_export_disk_open)(
             path, NULL, watch, &f.disk.disk, err) != 0)
         return -1;
-    if (strcmp(path, ".") == 0) /* as a confined process calls it */
+    if (strcmp(path, ".") == 0) /* A sandboxed process sees its source as ".". */
         path = "the source";
     bool has_tree = f.disk.disk.tree;
     if (content != DC_PUSH_ANY && has_tree != (content == DC_PUSH_TREE))
@@ -67,7 +65,8 @@ uint64_t dc_disk_file_limit(const struct dc_disk_file *f)
         return size + pieces * (DC_PACKING_MAX - DC_PACKING_PIECE);
     if (pieces > 0)
         return pieces * DC_PACKING_MAX;
-    return f->format == DC_EXPORT_RAW ? size : size + size / 1024 + DC_MIB; /* its tables */
+    /* Allow for the qcow2 metadata. */
+    return f->format == DC_EXPORT_RAW ? size : size + size / 1024 + DC_MIB;
 }
 
 uint64_t dc_disk_file_done(const void *arg)
@@ -100,7 +99,7 @@ static int read_packed(struct dc_disk_file *f, void *to, size_t cap, size_t *ret
     return 0;
 }
 
-/* *at is moved. */
+/* Reads from an uncompressed format and advances *at. */
 static int read_plain(const struct dc_disk_file *f, uint64_t *at, void *to, size_t cap,
                       size_t *ret, struct dc_err *err)
 {
@@ -194,7 +193,7 @@ int dc_disk_file_sum_piece(struct dc_disk_file *f, uint64_t piece, struct dc_dig
     return ret_packed ? pack_unpacked(f, len, ret_packed, err) : 0;
 }
 
-/* --- A part again --- */
+/* --- Re-reading a part --- */
 
 int dc_rereading_fail_changed(struct dc_err *err)
 {
@@ -230,7 +229,10 @@ static int pack_again(struct dc_rereading *r, struct dc_err *err)
     return r->piece_used < r->piece_len ? 0 : dc_rereading_fail_changed(err);
 }
 
-/* A piece without data has a few bytes, so many are taken at once; but the thread has other work. */
+/*
+ * Empty pieces compress to a few bytes, so read several per call, but not so many that the loop
+ * thread stalls.
+ */
 int dc_rereading_next(struct dc_rereading *r, void *to, size_t cap, size_t *ret,
                       struct dc_err *err)
 {

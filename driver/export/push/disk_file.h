@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/disk_file.h - a disk, or a tree of files, as a file in one of the formats of exports, from its first byte to its last. */
+/* push/disk_file.h - reads a disk or file tree sequentially in one of the export formats. */
 #pragma once
 #include "age/keys.h"
 #include "export/exported_file.h"
@@ -10,51 +10,63 @@ struct dc_disk_file {
     struct dc_exported_disk disk;
     enum dc_export_format format;
     bool begun;
-    uint64_t at; /* byte of the file that comes next; of a packed one, the piece */
-    char *piece; /* of a packed file                                             */
+    uint64_t at; /* The next byte offset or, for compressed formats, the next piece number. */
+    char *piece; /* Buffer for the current compressed piece. NULL for uncompressed formats. */
     size_t piece_len, piece_used;
-    struct dc_piece_sums *sums; /* NULL: dc_disk_file_set_key() was not called */
+    struct dc_piece_sums *sums; /* NULL unless dc_disk_file_set_key() was called. */
 };
 
-/* path: as for dc_export_disk_open(). DC_PRECONDITION: a tree in a format for disks, or the other way round. */
+/*
+ * Opens path as dc_export_disk_open() does. Fails with DC_PRECONDITION if a disk format is
+ * requested for a file tree, or vice versa.
+ */
 int dc_disk_file_open(const char *path, enum dc_export_format format,
                       enum dc_push_content content, const struct dc_export_watch *watch,
                       struct dc_disk_file *ret, struct dc_err *err);
-void dc_disk_file_close(struct dc_disk_file *f); /* a zeroed one is allowed */
+void dc_disk_file_close(struct dc_disk_file *f); /* Accepts a zeroed struct. */
 
-/* The file has no more bytes than this. */
+/* Returns an upper bound on the file's size. */
 uint64_t dc_disk_file_limit(const struct dc_disk_file *f);
-/* What the first reading does first: QCOW2 reads the disk once. Then dc_exported_size() is known, unless it is packed. */
+/*
+ * Prepares for reading, which for qcow2 means scanning the whole disk. The first read calls
+ * this implicitly. Afterwards dc_exported_size() is valid for uncompressed formats.
+ */
 int dc_disk_file_begin(struct dc_disk_file *f, const struct dc_export_watch *watch,
                        struct dc_err *err);
-/* Bytes of the disk that are in what was read. arg: a struct dc_disk_file. */
+/* Returns the progress in disk bytes. arg is a struct dc_disk_file. */
 uint64_t dc_disk_file_done(const void *arg);
 /*
- * As struct dc_part_file has it; arg: a struct dc_disk_file. QCOW2 reads the disk once before the first byte. DC_CHANGED, at
- * the end: somebody wrote the file meanwhile.
+ * The read callback of struct dc_part_file. arg is a struct dc_disk_file. For qcow2, the first
+ * call scans the disk. At end of file, fails with DC_CHANGED if the source was modified.
  */
 int dc_disk_file_read(void *arg, const struct dc_export_watch *watch, void *to, size_t cap,
                       size_t *ret, struct dc_err *err);
-/* The same. */
+/* Returns the current read position. arg is a struct dc_disk_file. */
 struct dc_file_place dc_disk_file_place(const void *arg);
 
-/* --- Keyed checksums of the pieces of a packed file, as they are on the disk: what is unchanged need not be packed --- */
+/* --- Keyed checksums of uncompressed pieces, which avoid compressing unchanged data --- */
 
 int dc_disk_file_set_key(struct dc_disk_file *f, const struct dc_age_identity *id,
                          struct dc_err *err);
-/* Add that of a piece, and of the format, to `block`. Unless ret_packed is NULL, the same bytes are packed into f->piece. */
+/*
+ * Adds a piece's keyed checksum and the format name to `block`. If ret_packed is not NULL, also
+ * compresses the same data into f->piece.
+ */
 int dc_disk_file_sum_piece(struct dc_disk_file *f, uint64_t piece, struct dc_digest *block,
                            size_t *ret_packed, struct dc_err *err);
 
-/* --- A part that was only measured, read again by another thread --- */
+/* --- Re-reading an unbuffered part on another thread --- */
 
 struct dc_rereading {
     const struct dc_disk_file *file;
-    /* NULL, or the file has only some blocks, of so many pieces each: those that are true here. */
+    /*
+     * If not NULL, the stream contains only the blocks marked here, each of `block_pieces`
+     * pieces.
+     */
     const bool *has_block;
     uint64_t block_pieces;
 
-    /* --- Its own --- */
+    /* --- Private --- */
     struct dc_file_place next;
     char *piece;
     size_t piece_len, piece_used;
@@ -62,14 +74,18 @@ struct dc_rereading {
 };
 
 /*
- * The bytes of the part from `at` on, which is 0 or where the last call has ended: at most cap, which does not reach beyond
- * the part. DC_CHANGED, in place of the last bytes: they are not those that were measured.
+ * Reads up to cap bytes of the part at `at`, which must be 0 or where the last call ended. Do
+ * not read beyond the part. The final read fails with DC_CHANGED if the data does not match the
+ * part's checksum.
  */
 int dc_rereading_read(struct dc_rereading *r, const struct dc_part *part, uint64_t at, void *to,
                       size_t cap, size_t *ret, struct dc_err *err);
-/* Its steps, of a packed file, for who compares the bytes otherwise. *ret is not 0. */
+/*
+ * The individual steps of dc_rereading_read() for a compressed file, for callers that verify
+ * the data themselves. A read never returns 0 bytes.
+ */
 int dc_rereading_begin(struct dc_rereading *r, const struct dc_part *part, struct dc_err *err);
 int dc_rereading_next(struct dc_rereading *r, void *to, size_t cap, size_t *ret,
                       struct dc_err *err);
 int dc_rereading_fail_changed(struct dc_err *err);
-void dc_rereading_done(struct dc_rereading *r); /* a zeroed one is allowed */
+void dc_rereading_done(struct dc_rereading *r); /* Accepts a zeroed struct. */

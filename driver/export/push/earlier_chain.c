@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/earlier_chain.c - the chain that a push continues: its index, and whether its objects are still the same.
+ * push/earlier_chain.c - loads and verifies the base backup that an incremental push continues.
  */
 #include "push/earlier_chain.h"
 
@@ -17,21 +17,25 @@
 #include "push/folder.h"
 #include "push/written.h"
 
-/* --- Whether the objects of a chain are still those that its index was made with --- */
-
 #define FIRST_LINE "decant-etags 1\n"
 #define TEXT_MAX   (128 * DC_KIB)
-/* Of all objects of a chain together: little beside reading the volume, and all of a small one. */
+/*
+ * Total sample size across a chain's objects. This is cheap compared with reading the volume,
+ * and covers a small chain completely.
+ */
 #define SAMPLE_BYTES (64 * DC_MIB)
 
-/* Object i of an index. recorded: the text beside the earlier index, which calls it `as`. */
+/*
+ * Object i of the base index. `recorded` is the base's fingerprint list, in which the object is
+ * named `as`.
+ */
 struct base_object {
-    struct dc_chain_index *index; /* gets the ID of the version that was checked */
+    struct dc_chain_index *index; /* Receives the ID of the version that was verified. */
     unsigned i;
     const char *recorded, *as;
 };
 
-/* --- Versions --- */
+/* --- Fingerprints --- */
 
 static int look_at(const struct dc_store_folder *f, const char *reference,
                    struct dc_object *ret_head, char ret_version[DC_SHA256_HEX],
@@ -48,7 +52,10 @@ static int look_at(const struct dc_store_folder *f, const char *reference,
     return ret_head->etag[0] ? dc_sha256_hex(text, strlen(text), ret_version, err) : 0;
 }
 
-/* Ceph and SeaweedFS give a version a new date whenever its lock is extended. */
+/*
+ * Compares version IDs, because Ceph and SeaweedFS change Last-Modified whenever a lock is
+ * extended.
+ */
 static bool has_same_id(const struct dc_chain_object *o, const struct dc_object *head)
 {
     return o->version && strcmp(o->version, head->version) == 0;
@@ -65,17 +72,17 @@ static bool is_recorded(const struct base_object *o, const char *version)
 
 /* --- Blocks --- */
 
-/* The blocks of one object, which sort_blocks() has put into the order that they have there. */
+/* State for verifying one object's blocks, which sort_blocks() has ordered by offset. */
 struct reading {
     struct dc_call_range range;
     const struct base_object *object;
     struct dc_digest *digest;
-    size_t block; /* that is next; n_blocks: none */
-    struct dc_age_reader
-        *reader; /* of the range of an encrypted object, whose chunks vouch for the blocks */
+    size_t block; /* The next block to verify, or n_blocks when done. */
+    /* For an encrypted object. Its authentication tags replace the block checksums. */
+    struct dc_age_reader *reader;
 };
 
-/* The first from there on that is in the object, at this offset or behind it. */
+/* Returns the first block from index `from` that lies in the object at or after off. */
 static size_t find_block(const struct base_object *o, size_t from, uint64_t off)
 {
     const struct dc_chain_block *all = o->index->blocks;
@@ -138,7 +145,7 @@ static int take_chunks(struct dc_call_range *range, const void *data, size_t len
                    r->object->index->objects[r->object->i].reference);
 }
 
-/* The range is of plain bytes, and becomes that of their chunks. */
+/* Converts the plaintext range to the range of encrypted chunks that contains it. */
 static int turn_to_chunks(struct reading *r, struct dc_err *err)
 {
     const struct dc_chain_object *o = &r->object->index->objects[r->object->i];
@@ -153,7 +160,7 @@ static int turn_to_chunks(struct reading *r, struct dc_err *err)
     return dc_age_reader_new_range(&o->payload, o->size, plain, &r->reader, err);
 }
 
-/* From the next block to the end of the last one that begins within so many bytes. */
+/* Verifies the blocks that start within `bytes` of the next block. */
 static int read_piece(const struct dc_store_folder *f, struct reading *r, uint64_t bytes,
                       struct dc_err *err)
 {
@@ -176,7 +183,7 @@ static int read_piece(const struct dc_store_folder *f, struct reading *r, uint64
     return 0;
 }
 
-/* Another place each time, so that damage is found in the end. */
+/* Verifies a random range, so that repeated backups eventually find any damage. */
 static int read_sample(const struct dc_store_folder *f, struct reading *r, struct dc_err *err)
 {
     const struct base_object *o = r->object;
@@ -206,7 +213,10 @@ static int compare_offsets(const void *left, const void *right)
     return (a->off > b->off) - (a->off < b->off);
 }
 
-/* Those of the object alone, from malloc: files that were moved or copied have theirs in any order, and more than once. */
+/*
+ * Returns a malloc'ed copy of the object's blocks, sorted by offset. If files were moved or
+ * copied, the index lists blocks out of order and more than once.
+ */
 static struct dc_chain_block *sort_blocks(const struct base_object *o, size_t *ret_n)
 {
     struct dc_chain_block *own = calloc(o->index->n_blocks + 1, sizeof *own);
@@ -220,13 +230,14 @@ static struct dc_chain_block *sort_blocks(const struct base_object *o, size_t *r
     return own;
 }
 
-/* DC_NOT_FOUND, DC_CHANGED: it is of no use. */
+/* Verifies a base object. DC_NOT_FOUND and DC_CHANGED mean that it cannot be used. */
 static int check_object(const struct dc_store_folder *f, const struct base_object *object,
                         struct dc_base_versions *versions, struct dc_err *err)
 {
     const struct dc_chain_object *wanted = &object->index->objects[object->i];
     char *version = versions->of[object->i];
-    struct dc_chain_index sorted = *object->index; /* borrows all but its blocks */
+    /* A shallow copy with its own block array. */
+    struct dc_chain_index sorted = *object->index;
     dc_autofree struct dc_chain_block *blocks = sort_blocks(object, &sorted.n_blocks);
     struct base_object in_order = *object;
     struct reading r = {.range.take = take_blocks, .object = &in_order};
@@ -252,9 +263,12 @@ static int check_object(const struct dc_store_folder *f, const struct base_objec
     return rc;
 }
 
-/* --- The record --- */
+/* --- Writing the fingerprint list --- */
 
-/* *version becomes the present one. */
+/*
+ * Checks that an object has not changed during the push, and updates `version` to its current
+ * fingerprint.
+ */
 static int check_again(const struct dc_store_folder *f, const struct dc_chain_object *o,
                        char version[DC_SHA256_HEX], struct dc_err *err)
 {
@@ -295,7 +309,7 @@ int dc_base_record(const struct dc_store_folder *f, const struct dc_chain_index 
         (void)dc_buf_addf(&text, "%s %s\n", index->objects[i].reference, version);
     }
     int rc = look_at(f, own, &head, version, err);
-    if (rc != 0 && err->kind != DC_DENIED) /* credentials that may only write */
+    if (rc != 0 && err->kind != DC_DENIED) /* Tolerate write-only credentials. */
         return -1;
     dc_err_clear(err);
     if (rc == 0 && dc_etag_is_same(head.etag, etag))
@@ -305,7 +319,7 @@ int dc_base_record(const struct dc_store_folder *f, const struct dc_chain_index 
     return dc_put_text(f, &text, &(struct dc_written){.name = name}, err);
 }
 
-/* --- The index of the chain that a push continues --- */
+/* --- Reading the base index --- */
 
 struct index_reading {
     struct dc_call_range range;
@@ -320,7 +334,10 @@ static int parse_index(struct dc_call_range *range, const void *data, size_t len
 
     if (dc_chain_parse(parser, data, len, err) == 0)
         return 0;
-    /* A key that was replaced must not end all backups; one that was forgotten must not store them in the clear. */
+    /*
+     * A replaced key starts a new chain, so that backups continue. A missing key is an error,
+     * so that they are not silently stored unencrypted.
+     */
     if (err->kind == DC_DENIED)
         err->kind = parser->key ? DC_CHANGED : DC_PRECONDITION;
     if (err->kind == DC_PRECONDITION)
@@ -351,7 +368,10 @@ static int read_index(const struct dc_store_folder *f, struct dc_chain_index *re
     return 0;
 }
 
-/* As an index in another folder names it. */
+/*
+ * Turns a plain object name into "../DIRECTORY/NAME", as an index in a sibling directory needs
+ * it.
+ */
 static int refer_from_outside(char **reference, const char *folder, struct dc_err *err)
 {
     if (!dc_chain_is_name(*reference))
@@ -364,7 +384,7 @@ static int refer_from_outside(char **reference, const char *folder, struct dc_er
     return 0;
 }
 
-/* This push would replace it. */
+/* Rejects a base object in the target directory, because this push would overwrite it. */
 static int refuse_own(const struct dc_store_folder *f, const char *reference,
                       struct dc_err *err)
 {
@@ -378,7 +398,7 @@ static int refuse_own(const struct dc_store_folder *f, const char *reference,
                    reference);
 }
 
-/* *ret stays NULL if the store shows none. */
+/* Reads the fingerprint list. *ret stays NULL if it is missing or access is denied. */
 static int read_versions(const struct dc_store_folder *f, char **ret, struct dc_err *err)
 {
     dc_autofree char *name = dc_chain_name_beside(f->store->name, DC_BACKUP_ETAGS, err);
@@ -390,7 +410,10 @@ static int read_versions(const struct dc_store_folder *f, char **ret, struct dc_
     return 0;
 }
 
-/* A lifecycle rule may have deleted an object, or another push replaced it. */
+/*
+ * Reads the base index and verifies its objects, which a lifecycle rule or another push may
+ * have deleted or replaced.
+ */
 static int read_and_check(const struct dc_store_folder *f, const char *since,
                           struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
                           struct dc_err *err)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/folder.c - looks at, reads, lists and deletes the objects of one folder. */
+/* push/folder.c - stats, reads, lists and deletes the objects under one prefix. */
 #include "push/folder.h"
 
 #include <stdio.h>
@@ -50,7 +50,10 @@ struct search {
     struct dc_object oldest;
 };
 
-/* Looks at a whole page when its first entry comes, and ends the list once that is enough. */
+/*
+ * Processes a whole page on its first entry, and stops the listing once the oldest version is
+ * known.
+ */
 static int note_page(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     struct search *s = arg;
@@ -137,7 +140,8 @@ int dc_folder_load(const struct dc_store_folder *f, const char *name, char *vers
 
     if (dc_folder_read_range(f, name, version, &l.range, err) != 0)
         return -1;
-    return add_to_buffer(&l.range, "", 0, err); /* an empty object is a text, too */
+    /* Make sure that an empty object yields "", not NULL. */
+    return add_to_buffer(&l.range, "", 0, err);
 }
 
 int dc_folder_read(const struct dc_store_folder *f, const char *name, char **ret,
@@ -164,11 +168,14 @@ int dc_folder_list_versions(const struct dc_store_folder *f, const char *prefix,
     return dc_store_run(&DC_FOLDER_CALL(f, LIST_VERSIONS, prefix), each, arg, err);
 }
 
-/* The oldest version of a name is known when the next name comes. */
+/*
+ * Versions are listed newest first, so a name's oldest version is known once the next name
+ * appears.
+ */
 struct oldest_listing {
     dc_object_fn *each;
     void *arg;
-    struct dc_object last; /* its name is NULL until one has come */
+    struct dc_object last; /* The previous entry. Its name is NULL at first. */
 };
 
 static int note_version(void *arg, const struct dc_object *v, struct dc_err *err)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/folder.h - the objects of one folder of a store. Each function runs the loop. */
+/* push/folder.h - blocking operations on the objects under one prefix of a store. */
 #pragma once
 #include <stdbool.h>
 
@@ -10,22 +10,25 @@
 #include "store/object.h"
 #include "store/store.h"
 
-/* A value: it owns nothing. */
+/* A prefix within a store. It owns no memory and may be copied. */
 struct dc_store_folder {
     struct dc_store *store;
-    char path[DC_CHAIN_NAME + 8]; /* as in struct dc_store_call */
-    const char *key;              /* the age identities of its backups; NULL: none */
-    struct dc_object_lock lock;   /* that what is written gets: push/lock.h */
-    bool sees_oldest;             /* the oldest version of each object is read and listed */
+    char path[DC_CHAIN_NAME + 8]; /* Relative to the store's URL: "", "NAME/" or "../NAME/". */
+    const char *key;              /* The age identities for its backups, or NULL. */
+    struct dc_object_lock lock;   /* The lock to apply to written objects. */
+    bool sees_oldest;             /* Read and list the oldest version of each object. */
 };
 
-/* The folder of the store's url. */
+/* Returns the prefix of the store's URL. */
 struct dc_store_folder dc_folder_of(struct dc_store *store);
-/* From there, the folder of "NAME", "FOLDER/NAME" or "../FOLDER/NAME"; *ret_name: that NAME. */
+/*
+ * Splits a reference ("NAME", "DIRECTORY/NAME" or "../DIRECTORY/NAME") that is relative to the
+ * store's URL. Returns the prefix and sets *ret_name to NAME.
+ */
 struct dc_store_folder dc_folder_locate(const struct dc_store_folder *f, const char *reference,
                                         const char **ret_name);
 
-/* A call in this folder, with further members as designated initializers. */
+/* Builds a store call for an object under f. Extra arguments are designated initialisers. */
 #define DC_FOLDER_CALL(f, OP, object_name, ...)    \
     ((struct dc_store_call){.store = (f)->store,   \
                             .op = DC_STORE_##OP,   \
@@ -35,39 +38,53 @@ struct dc_store_folder dc_folder_locate(const struct dc_store_folder *f, const c
 
 #define dc_folder_show(f, object_name) dc_store_show(&DC_FOLDER_CALL(f, LOOK, object_name))
 
-/* Letters, digits, '.', '-' and '_', as in all names that Decant gives. */
+/*
+ * Returns whether name has only letters, digits, '.', '-' and '_', like all names that Decant
+ * generates.
+ */
 bool dc_folder_is_plain_name(const char *name);
-/* Whether the catalogue sees a backup in a directory of this name: printable, and not hidden. */
+/*
+ * Returns whether the catalogue would list a backup with this directory name, which must be
+ * printable and not hidden.
+ */
 bool dc_folder_is_listed_name(const char *name);
 
-/* --- Reading. DC_NOT_FOUND: there is no such object. --- */
+/* --- Reading. A missing object fails with DC_NOT_FOUND. --- */
 
 int dc_folder_look(const struct dc_store_folder *f, const char *name, struct dc_object *ret,
                    struct dc_err *err);
 
-/* A store that denies a list denies missing objects too, so a denial counts as false. */
+/*
+ * Sets *ret to whether the object exists. Access denied counts as missing, because that is how
+ * stores report missing objects without list permission.
+ */
 int dc_folder_has(const struct dc_store_folder *f, const char *name, bool *ret,
                   struct dc_err *err);
 
 int dc_folder_find_oldest(const struct dc_store_folder *f, const char *name,
                           struct dc_object *ret, struct dc_err *err);
 
-/* Each read has its own tries, so a large object is read in pieces of this size. */
+/*
+ * Large objects are read in pieces of this size, so that each piece gets its own retry budget.
+ */
 #define DC_FOLDER_READ_BYTES (UINT64_C(256) << 20)
 
-/* version: NULL, or the one to read. If it is "", it becomes the one that was read. */
+/*
+ * Reads a range of an object. `version` may be NULL or select a version. If it is "", it
+ * receives the ID of the version read.
+ */
 int dc_folder_read_range(const struct dc_store_folder *f, const char *name, char *version,
                          struct dc_call_range *range, struct dc_err *err);
 
-/* Adds its first MiB at most to ret. */
+/* Appends up to the first MiB of an object to ret. */
 int dc_folder_load(const struct dc_store_folder *f, const char *name, char *version,
                    struct dc_buf *ret, struct dc_err *err);
 
-/* The same as a text from malloc. */
+/* Reads up to the first MiB of an object into a malloc'ed string. */
 int dc_folder_read(const struct dc_store_folder *f, const char *name, char **ret,
                    struct dc_err *err);
 
-/* What begins with prefix, but not what is in folders below. */
+/* List the objects, or object versions, whose names start with prefix. Not recursive. */
 int dc_folder_list(const struct dc_store_folder *f, const char *prefix, dc_object_fn *each,
                    void *arg, struct dc_err *err);
 int dc_folder_list_versions(const struct dc_store_folder *f, const char *prefix,
@@ -75,5 +92,5 @@ int dc_folder_list_versions(const struct dc_store_folder *f, const char *prefix,
 
 /* --- Deleting --- */
 
-/* One that is gone is as good. */
+/* Deletes an object. Succeeds if it is already gone. */
 int dc_folder_remove(const struct dc_store_folder *f, const char *name, struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/lock.c - the locks of a store, of one version, and of a chain. */
+/* push/lock.c - applies Object Lock to single versions and to whole chains. */
 #include "push/lock.h"
 
 #include <stdbool.h>
@@ -8,7 +8,7 @@
 #include "chain/backup_names.h"
 #include "store/store.h"
 
-/* By which S3 lets the clock of a client differ from its own. */
+/* The clock skew that S3 tolerates. */
 #define SKEW_S (15 * 60)
 
 int dc_lock_check_store(const struct dc_store_folder *f, struct dc_err *err)
@@ -29,7 +29,7 @@ static int check_date(const struct dc_store_folder *f, const char *name, struct 
                    dc_folder_show(f, name), until);
 }
 
-/* Nobody can shorten a lock, so the clock that has chosen its date must agree with the store's. */
+/* A lock cannot be shortened, so refuse a date that is too far ahead by the store's clock. */
 static int check_clock(const struct dc_store_folder *f, struct dc_err *err)
 {
     const int64_t now_s = dc_store_now(f->store);
@@ -74,7 +74,10 @@ static bool has_lock(const struct dc_object_lock *is, const struct dc_object_loc
     return is->until_s >= wanted->until_s && is->compliance == wanted->compliance;
 }
 
-/* Headers are not enough: another push may have begun the upload, or a store ignore them. */
+/*
+ * The upload's lock headers are not enough: another push may have started the upload, or the
+ * store may ignore them.
+ */
 int dc_lock_version(const struct dc_store_folder *f, const char *name, const char *version,
                     struct dc_err *err)
 {
@@ -123,7 +126,7 @@ int dc_lock_extend(const struct dc_store_folder *f, const char *name, const char
 
 /* --- A chain --- */
 
-/* decant push makes no mark. */
+/* Locks the ownership marker if there is one. "decant push" does not write it. */
 static int lock_mark(const struct dc_store_folder *f, struct dc_err *err)
 {
     struct dc_object mark;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/lock.h - sets, extends and reads the locks of versions.
+ * push/lock.h - sets, extends and reads Object Lock retention.
  *
- * A lock keeps a version, not a name: whoever may write can still put a delete marker or
- * another version on top. So an index has the version of each object, and a reader needs only
- * that of the index: chain/index.h.
+ * A lock protects a version, not a name: any writer can still add a delete marker or a newer
+ * version. An index therefore records each object's version ID, and a restore only needs to
+ * know the version of the index (see chain/index.h).
  */
 #pragma once
 #include "chain/index.h"
@@ -12,31 +12,35 @@
 #include "push/folder.h"
 #include "store/object.h"
 
-/* DC_PRECONDITION: the store has no Object Lock. */
+/* Fails with DC_PRECONDITION if the store does not support Object Lock. */
 int dc_lock_check_store(const struct dc_store_folder *f, struct dc_err *err);
 
-/* That, and whether the date is still ahead; then sets f->lock. A zeroed lock needs neither. */
+/*
+ * Sets f->lock, and checks that the store supports it and that its date is plausible and in the
+ * future. A zeroed lock skips the checks.
+ */
 int dc_lock_begin(struct dc_store_folder *f, const struct dc_object_lock *lock,
                   struct dc_err *err);
 
-/* The lock may be over. */
+/* Reads a version's lock, which may have expired. */
 int dc_lock_read(const struct dc_store_folder *f, const char *name, const char *version,
                  struct dc_object_lock *ret, struct dc_err *err);
 
 /*
- * Succeeds only if the store says that the version has f->lock, or a longer one; at once if
- * that is none. DC_EXISTS: it has the other mode, which cannot be changed.
+ * Applies f->lock to a version, and confirms that the store reports at least that retention.
+ * Does nothing if f->lock is empty. Fails with DC_EXISTS if the version is locked in the other
+ * mode.
  */
 int dc_lock_version(const struct dc_store_folder *f, const char *name, const char *version,
                     struct dc_err *err);
 
-/* The same, but a version that has a lock keeps its mode. */
+/* Like dc_lock_version(), but an already locked version keeps its mode. */
 int dc_lock_extend(const struct dc_store_folder *f, const char *name, const char *version,
                    struct dc_err *err);
 
 /*
- * Locks the objects of an index in f, and the marks of their folders and of f. DC_EXISTS: as
- * above, or an object is older than the versions of the bucket.
+ * Locks the objects of an index, and the ownership markers of their directories and of f. Fails
+ * with DC_EXISTS if one is locked in the other mode or predates the bucket's versioning.
  */
 int dc_lock_chain(const struct dc_store_folder *f, const struct dc_chain_index *index,
                   struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/mark.c - reads and writes the lines of a mark. */
+/* push/mark.c - parses and writes ownership markers. */
 #include "push/mark.h"
 
 #include <inttypes.h>

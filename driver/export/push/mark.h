@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/mark.h - the text that says who owns a folder, and when its backup was begun. Pure.
+ * push/mark.h - the ownership marker, which records who owns a backup directory and when the
+ * backup started. Does no I/O.
  *
  *   decant-owner 1
  *   owner ID
- *   name TEXT       for people
- *   object NAME     for each that the owner may write
- *   time SECONDS    by the store's clock; versions before 0.3.0 wrote none of these three
- *   zone NAME       of the schedule
- *   since FOLDER    the backup that it was to continue
- *   indications A,B        how consistent its snapshot is
- *   lineage VOLUME WORDS   for each volume: chain/lineage.h
+ *   name TEXT              the owner's display name
+ *   object NAME            one line per object that the owner may write
+ *   time SECONDS           the start time by the store's clock
+ *   clock MILLISECONDS     the writer's own time (optional)
+ *   zone NAME              the schedule's time zone
+ *   since DIRECTORY        the intended base backup
+ *   indications A,B        the snapshot's consistency
+ *   lineage VOLUME WORDS   one line per volume (see chain/lineage.h)
  *   end
  *
- * Readers skip lines that they do not know, and a new owner keeps all from the first object on.
+ * Versions before 0.3.0 wrote no time, zone or since. Readers skip unknown lines. A new owner
+ * preserves everything from the first object line on.
  */
 #pragma once
 
@@ -31,33 +34,46 @@
 
 struct dc_buf;
 
-/* It is reserved if owner is the one who asked, and there is no obstacle. */
+/*
+ * The owner of a directory. A reservation succeeded if `owner` is the requester and `obstacle`
+ * is empty.
+ */
 struct dc_folder_owner {
-    char owner[DC_OWNER_SIZE], owner_name[DC_OWNER_TEXT]; /* "": it has none */
-    char obstacle[DC_OWNER_TEXT];                         /* an object in the way; "": none */
+    char owner[DC_OWNER_SIZE], owner_name[DC_OWNER_TEXT]; /* Empty if there is no owner. */
+    char obstacle[DC_OWNER_TEXT]; /* The name of a conflicting object, or "". */
 };
 
-/* What a copy of the bucket would not show otherwise. A zeroed one is none. */
+/*
+ * Backup metadata that is stored in the marker so that it survives copying the bucket. Zeroed
+ * if absent.
+ */
 struct dc_folder_record {
     int64_t time_s;
     int64_t clock_ms; /* The writer's own time, which orders pushes within a second; or 0. */
     char zone[65], since[DC_OWNER_TEXT], indications[200];
 };
 
-/* name: of its object. A mark that is cut, or of a later version, is in everybody's way. */
+/*
+ * Parses the owner from the marker stored as `name`. A truncated or newer-format marker has no
+ * owner, and is reported as a conflicting object.
+ */
 void dc_mark_parse_owner(const char *mark, const char *name, struct dc_folder_owner *ret);
 void dc_mark_parse_record(const char *mark, struct dc_folder_record *ret);
 bool dc_mark_has_object(const char *mark, const char *name);
 
-/* In this order, with the objects after the beginning. */
+/* To build a marker, call these in order, adding the object lines after dc_mark_begin(). */
 void dc_mark_begin(struct dc_buf *mark, const char *owner, const char *owner_name);
 void dc_mark_add_record(struct dc_buf *mark, const struct dc_folder_record *record);
 int dc_mark_end(struct dc_buf *mark, struct dc_err *err);
 
-/* --- For any text of this form. A key is a line break, a word and a space. --- */
+/* --- Helpers for any text in this format. A key has the form "\nWORD ". --- */
 
 bool dc_mark_is_whole(const char *text, const char *first_line);
-/* In printable ASCII; "": there is no such line. */
+/*
+ * Copies the value for key, replacing anything but printable ASCII with '?'. Writes "" if it is
+ * missing.
+ */
 void dc_mark_line(const char *text, const char *key, char *ret, size_t size);
-int64_t dc_mark_time(const char *text, const char *key); /* 0: the same, or it is no time */
+/* Returns 0 if the value is missing or invalid. */
+int64_t dc_mark_time(const char *text, const char *key);
 void dc_mark_add_line(struct dc_buf *text, const char *key, const char *value);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/object.c - short texts in a store, and folders that are reserved and deleted. */
+/* push/object.c - stores small objects, and reserves and deletes backup directories. */
 #include "push/object.h"
 
 #include <stdbool.h>
@@ -13,7 +13,10 @@
 #include "push/lock.h"
 #include "push/written.h"
 
-/* What is stored for a text. *ret is the caller's to free, also after a failure. */
+/*
+ * Copies data to *ret, encrypting it if there is a key. The caller frees *ret, even after a
+ * failure.
+ */
 static int seal_text(const struct dc_store_folder *f, const void *data, size_t len,
                      struct dc_buf *ret, struct dc_err *err)
 {
@@ -23,7 +26,7 @@ static int seal_text(const struct dc_store_folder *f, const void *data, size_t l
     return dc_buf_add(ret, data, len) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "text of an object");
 }
 
-/* An earlier try has encrypted the same text into other bytes. */
+/* Compares plaintexts, because each attempt encrypts the same text to different bytes. */
 static int compare_text(const struct dc_store_folder *f, const struct dc_buf *stored,
                         const void *data, size_t len, struct dc_err *err)
 {
@@ -57,7 +60,10 @@ int dc_push_text(const struct dc_push_object *o, const void *data, size_t len,
     return 0;
 }
 
-/* The condition covers the moment between the look and the write, where the store keeps it. */
+/*
+ * Writes the object unless it exists. A conditional write closes the race after the existence
+ * check, if the store supports it.
+ */
 static int put_new_text(const struct dc_store_folder *f, const void *data, size_t len,
                         struct dc_written *w, struct dc_err *err)
 {
@@ -65,7 +71,10 @@ static int put_new_text(const struct dc_store_folder *f, const void *data, size_
     enum dc_put_created created = DC_PUT_EXISTS;
     char hex[DC_SHA256_HEX];
 
-    /* A refusal of GET tells the region of a store where one of HEAD does not. */
+    /*
+     * Use GET, because some stores report their region only in the error body, which HEAD
+     * lacks.
+     */
     const bool has = dc_folder_load(f, w->name, w->version, &is, err) == 0;
     if (!has && err->kind != DC_NOT_FOUND && err->kind != DC_DENIED)
         return -1;
@@ -107,7 +116,10 @@ static int compare_etag(void *arg, const struct dc_object *v, struct dc_err *err
     return 0;
 }
 
-/* A recovery reads the oldest version, which is another one where a write was repeated. */
+/*
+ * Locks the oldest version, which is the one that a recovery reads. It differs from the current
+ * one if a write was repeated.
+ */
 static int lock_oldest(const struct dc_store_folder *f, const struct dc_written *w,
                        struct dc_err *err)
 {
@@ -131,7 +143,10 @@ int dc_push_new_text(const struct dc_push_object *o, const void *data, size_t le
 
     if (dc_lock_begin(&f, &o->lock, err) != 0)
         return -1;
-    /* Some stores refuse to create an object above a delete marker, and then show none. */
+    /*
+     * Some stores reject a conditional write over a delete marker, and then report the object
+     * as missing.
+     */
     if (put_new_text(&f, data, len, &w, err) != 0)
         return err->kind == DC_NOT_FOUND && o->lock.until_s > 0 ? fail_for_earlier(&f, err)
                                                                 : -1;
@@ -146,7 +161,7 @@ int dc_push_load(const struct dc_push_object *o, struct dc_buf *ret, struct dc_e
     return dc_folder_load(&f, o->store->name, NULL, ret, err);
 }
 
-/* --- Folders --- */
+/* --- Directories --- */
 
 int dc_push_reserve_folder(const struct dc_push_object *o, const struct dc_reservation *wanted,
                            struct dc_folder_owner *ret, struct dc_err *err)
@@ -188,7 +203,7 @@ static int remove_listed(void *arg, const struct dc_object *o, struct dc_err *er
     struct emptying *e = arg;
 
     if (!dc_folder_is_plain_name(o->name))
-        return 0; /* somebody else's */
+        return 0; /* Decant did not create this object. */
     e->count++;
     return dc_folder_remove(&e->folder, o->name, err);
 }

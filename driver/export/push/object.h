@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/object.h - what is done with the one object that the url of a store names. */
+/* push/object.h - operations on the single object that a store's URL names. */
 #pragma once
 #include "base/crypto/digest.h"
 #include "base/text/buf.h"
@@ -10,7 +10,10 @@
 
 struct dc_push_object {
     struct dc_store *store;
-    /* Of a text. A folder is reserved and removed as a locked one, whatever the date. */
+    /*
+     * The lock for written objects. Any non-zero date also makes reserving and removing treat
+     * the directory as locked.
+     */
     struct dc_object_lock lock;
 };
 
@@ -19,22 +22,22 @@ int dc_push_text(const struct dc_push_object *o, const void *data, size_t len,
                  char ret_digest[DC_DIGEST_TEXT], struct dc_err *err);
 
 /*
- * The same, of less than 1 MiB. DC_EXISTS: the object is there with another text, and stays;
- * with a lock, also if its oldest version has another one.
+ * Like dc_push_text(), for under 1 MiB, but never overwrites. Fails with DC_EXISTS if the
+ * object has different contents or, with a lock, if its oldest version does.
  */
 int dc_push_new_text(const struct dc_push_object *o, const void *data, size_t len,
                      char ret_digest[DC_DIGEST_TEXT], struct dc_err *err);
 
-/* Reads it, up to 1 MiB. */
+/* Reads up to the first MiB of the object. */
 int dc_push_load(const struct dc_push_object *o, struct dc_buf *ret, struct dc_err *err);
 
 /*
- * For controllers that know no owners. Deletes the object, which need not exist, and then all
- * with plain names in its folder. *ret: how many of those there were.
+ * Deletes the object, if it exists, and then every other object with a plain name in its
+ * directory. *ret counts the latter. For controllers that predate ownership markers.
  */
 int dc_push_remove_folder(const struct dc_push_object *o, unsigned *ret, struct dc_err *err);
 
-/* In these the object is the mark that names the owner of its folder: push/owner.h. */
+/* For these functions, the object is the directory's ownership marker. See push/owner.h. */
 int dc_push_reserve_folder(const struct dc_push_object *o, const struct dc_reservation *wanted,
                            struct dc_folder_owner *ret, struct dc_err *err);
 int dc_push_remove_backup(const struct dc_push_object *o, const struct dc_removal *wanted,

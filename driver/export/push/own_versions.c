@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/own_versions.c - the versions of the objects that the owner of a folder has written, to be locked, or deleted for good. */
+/*
+ * push/own_versions.c - locks or permanently deletes the object versions written by a
+ * directory's owner.
+ */
 #include "push/own_versions.h"
 
 #include <string.h>
@@ -8,7 +11,7 @@
 #include "base/time/clock.h"
 #include "push/lock.h"
 
-/* Versions are deleted between lists, so many at a time: a list cannot go on behind one that is gone. */
+/* Versions to delete between listings. A listing cannot be continued from a deleted version. */
 #define BATCH 32u
 
 struct search {
@@ -107,7 +110,7 @@ int dc_own_versions_remove(const struct dc_own_versions *v, const char *name, co
         if (dc_folder_list_versions(v->folder, name, add_to_batch, &b, err) != 0)
             return -1;
         *ret_had |= b.has_data;
-        /* A marker that hides somebody else's version stays. */
+        /* Keep delete markers that hide another owner's version. */
         if (b.n == 0 && !markers && !b.has_foreign) {
             markers = true;
             continue;

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/own_versions.h - the versions of the objects that the owner of a folder has written, to be locked, or deleted for good.
+ * push/own_versions.h - locks or permanently deletes the object versions written by a
+ * directory's owner.
  *
- * A version is the owner's if the mark names its object, and it is not older than the mark: the folder may have been somebody
- * else's before. A locked folder is reserved only if these objects have no versions, so there the name is enough.
+ * A version belongs to the owner if the marker lists its name and it is not older than the
+ * marker, since the directory may have had another owner before. A locked directory can only be
+ * reserved if these objects have no versions, so there the name is sufficient.
  */
 #pragma once
 #include "push/folder.h"
@@ -12,23 +14,24 @@ struct dc_own_versions {
     const struct dc_store_folder *folder;
     bool (*is_own)(void *arg, const char *name);
     void *arg;
-    int64_t since_ms; /* by the store's clock */
+    int64_t since_ms; /* Older versions, by the store's clock, are not the owner's. */
 };
 
-/* What keeps any of them from being deleted. */
+/* The locks and legal holds that prevent deleting a set of versions. */
 struct dc_protection {
-    int64_t until_s;  /* of the longest lock, in seconds since 1970; 0: all are over */
-    bool is_held;     /* by a legal hold */
-    bool may_be_held; /* the login may not ask for that */
+    int64_t until_s;  /* Unix time at which the last lock expires, or 0 if none is active. */
+    bool is_held;     /* A version has a legal hold. */
+    bool may_be_held; /* The credentials are not allowed to read legal holds. */
 };
 
 int dc_own_versions_protection(const struct dc_own_versions *v, struct dc_protection *ret,
                                struct dc_err *err);
-/* Each gets the lock of the bucket, unless it has a longer one. */
+/* Applies the directory's lock to each owned version that does not have a longer one. */
 int dc_own_versions_lock(const struct dc_own_versions *v, struct dc_err *err);
 /*
- * Those of one object, with its delete markers if nothing else is left; `last` is one ID that goes after the others, or "". Succeeds only if the store does
- * not list them any more. *ret_had: there was data.
+ * Deletes the owned versions of one object, and its delete markers if no other owner's version
+ * remains. The version `last`, unless "", is deleted last. Succeeds only once the store stops
+ * listing them. *ret_had is whether any data version existed.
  */
 int dc_own_versions_remove(const struct dc_own_versions *v, const char *name, const char *last,
                            bool *ret_had, struct dc_err *err);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/owner.c - a folder of a bucket has one owner, who alone writes and deletes there. */
+/*
+ * push/owner.c - reserves, deletes, locks and transfers backup directories, based on their
+ * ownership markers.
+ */
 #include "push/owner.h"
 
 #include <stdio.h>
@@ -20,7 +23,7 @@
 
 #define NAME_SIZE (DC_OWNER_TEXT + DC_OWNER_SIZE + 1)
 
-/* --- The mark --- */
+/* --- The marker --- */
 
 static int write_text(const struct dc_store_folder *f, const char *name,
                       const struct dc_buf *text, struct dc_err *err)
@@ -46,11 +49,13 @@ struct reserving {
     const struct dc_store_folder *folder;
     const struct dc_reservation *wanted;
     char mark[DC_OWNER_TEXT], intent[NAME_SIZE];
-    struct dc_buf text; /* of the mark */
+    struct dc_buf text; /* The contents of the marker to write. */
     struct survey {
-        bool listed; /* else objects were asked for by name, and no intent is seen */
+        /* If false, objects were probed by name, so other writers' intents are invisible. */
+        bool listed;
         bool has_mark, is_complete;
-        char object[DC_OWNER_TEXT], intent[DC_OWNER_TEXT]; /* of somebody else; "": none */
+        /* A conflicting object and another writer's intent, each "" if none was found. */
+        char object[DC_OWNER_TEXT], intent[DC_OWNER_TEXT];
     } seen;
 };
 
@@ -101,7 +106,10 @@ static int note_version(void *arg, const struct dc_object *v, struct dc_err *err
     return 0;
 }
 
-/* A recovery would take what was there before for the backup. */
+/*
+ * With Object Lock, old versions also conflict, because a recovery would mistake them for this
+ * backup.
+ */
 static int survey_versions(struct reserving *r, struct dc_err *err)
 {
     if (!r->wanted->is_locked || r->wanted->n_absent == 0 || r->seen.has_mark)
@@ -146,7 +154,10 @@ static int create_mark(struct reserving *r, struct dc_err *err)
     return created == DC_PUT_UNKNOWN ? write_text(r->folder, r->mark, &r->text, err) : 0;
 }
 
-/* The intent is there: a store that keeps conditions refuses to create it. */
+/*
+ * Tests for conditional write support by creating the intent object a second time, which must
+ * be rejected.
+ */
 static int check_conditions(struct reserving *r, struct dc_err *err)
 {
     enum dc_put_created created;
@@ -164,7 +175,7 @@ static int check_conditions(struct reserving *r, struct dc_err *err)
 
 static int compete(struct reserving *r, struct dc_err *err)
 {
-    struct dc_err ignored = {0}; /* credentials need not allow deleting */
+    struct dc_err ignored = {0}; /* The credentials may not allow deleting the intent. */
     int rc = write_text(r->folder, r->intent, &r->text, err);
 
     if (rc == 0)
@@ -172,7 +183,7 @@ static int compete(struct reserving *r, struct dc_err *err)
     if (rc == 0 && !r->seen.listed)
         rc = check_conditions(r, err);
     bool creates = rc == 0 && is_free(&r->seen);
-    /* A mark that was not confirmed may still arrive; the intent stays for it. */
+    /* A failed write of the marker may still take effect, so leave the intent in place. */
     if (creates && create_mark(r, err) != 0)
         return -1;
     (void)dc_folder_remove(r->folder, r->intent, &ignored);
@@ -197,7 +208,7 @@ static int read_owner(struct reserving *r, struct dc_folder_owner *ret, struct d
     return 0;
 }
 
-/* After a call, which has told the store's time. */
+/* Builds the marker. Call this after a request, so that the store's clock is known. */
 static int make_mark(struct reserving *r, struct dc_err *err)
 {
     const struct dc_reservation *w = r->wanted;
@@ -289,17 +300,20 @@ int dc_owner_reserve(const struct dc_store_folder *f, const char *mark,
 struct removing {
     const struct dc_store_folder *folder;
     char mark[DC_OWNER_TEXT], intent[NAME_SIZE];
-    char *text;      /* of the mark; NULL: it has none        */
-    char *manifests; /* of a folder without one, while it is looked at */
+    char *text;      /* The marker's contents, or NULL if there is no marker. */
+    char *manifests; /* Loaded only for a directory without a marker. */
     struct dc_buf made;
-    char version[DC_VERSION_SIZE]; /* of the mark; "": the bucket has none */
-    const char *owner_name;        /* for that mark */
-    bool may_hide; /* a denial can only mean that the login lacks a permission */
-    /* What the last list had. */
+    char version[DC_VERSION_SIZE]; /* The marker's version ID, or "" without versioning. */
+    const char *owner_name;        /* Display name for a marker that has to be created. */
+    /*
+     * A denial can only mean a missing permission, so falling back to delete markers is safe.
+     */
+    bool may_hide;
+    /* Results of the latest listing. */
     struct found {
         bool has_mark, has_manifests, has_index, has_hold, has_verdict;
-        unsigned count; /* of the objects of the mark */
-        uint64_t bytes; /* of those that hold volumes */
+        unsigned count; /* Existing objects that the marker lists. */
+        uint64_t bytes; /* Total size of the volume data and indexes among them. */
     } found;
 };
 
@@ -338,7 +352,10 @@ static bool mentions(const char *text, char before, int len, const char *stem,
     return strstr(text, word) != NULL;
 }
 
-/* An index of which the manifests speak, and the object that it names in its own folder. */
+/*
+ * If o is the index of a volume in the manifests, adds it and its objects in this directory to
+ * the new marker.
+ */
 static int add_volume(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     static const char *const endings[] = {".zst", ".gz", DC_CHAIN_CHANGES};
@@ -364,7 +381,10 @@ static int add_volume(void *arg, const struct dc_object *o, struct dc_err *err)
     return 0;
 }
 
-/* The manifests go first, so a mark has to remember what they name. */
+/*
+ * Creates a marker for a directory that has none. The manifests are deleted first, so the
+ * marker must record the objects that they reference.
+ */
 static int adopt_folder(struct removing *r, const struct dc_removal *w, const char **ret_kept,
                         struct dc_err *err)
 {
@@ -398,14 +418,20 @@ static int fail_to_remove(const struct removing *r, struct dc_err *err)
         dc_folder_show(r->folder, r->mark));
 }
 
-/* Texts are stored with one request. */
+/*
+ * Returns whether the object is written by multipart upload. Metadata objects take a single
+ * request.
+ */
 static bool has_parts(const char *name)
 {
     return !dc_backup_is_manifests(name) && !dc_ends_with(name, DC_CHAIN_ENDING) &&
            !dc_ends_with(name, DC_BACKUP_ETAGS);
 }
 
-/* No mark names it. Its versions stay where the bucket locks all that is written. */
+/*
+ * Deletes the test restore result, which no marker lists. Its versions remain if the bucket
+ * locks all objects by default.
+ */
 static int remove_verdict(const struct removing *r, struct dc_err *err)
 {
     const struct dc_own_versions all = {.folder = r->folder};
@@ -419,7 +445,10 @@ static int remove_verdict(const struct removing *r, struct dc_err *err)
     return dc_folder_remove(r->folder, DC_BACKUP_VERDICT, err);
 }
 
-/* While the manifests are there, the backup counts as complete, and has to be. */
+/*
+ * A backup counts as complete while its manifests exist, so confirm that they are gone before
+ * deleting further objects.
+ */
 static int remove_objects(struct removing *r, struct dc_err *err)
 {
     char name[DC_OWNER_TEXT];
@@ -446,7 +475,7 @@ static int remove_objects(struct removing *r, struct dc_err *err)
     return r->found.has_mark ? fail_to_remove(r, err) : 0;
 }
 
-/* --- The same in a bucket with versions --- */
+/* --- Removal in a versioned bucket --- */
 
 static bool is_own_name(void *arg, const char *name)
 {
@@ -458,8 +487,9 @@ static bool is_own_name(void *arg, const char *name)
 struct mark_search {
     struct removing *r;
     const char *owner;
-    int64_t since_ms; /* when the backup was begun, or the owner's oldest version was written */
-    bool is_taken;    /* a later one names another owner, who has adopted the folder */
+    /* When the backup started, or when the owner's oldest marker version was written. */
+    int64_t since_ms;
+    bool is_taken; /* A newer marker version shows that another owner has adopted the backup. */
 };
 
 static int read_mark_version(void *arg, const struct dc_object *v, struct dc_err *err)
@@ -484,7 +514,10 @@ static int read_mark_version(void *arg, const struct dc_object *v, struct dc_err
     r->text = dc_steal(text.data);
     memcpy(r->version, v->version, sizeof r->version);
     s->since_ms = v->modified_ms;
-    /* An adoption writes the mark again. The recorded time may be a second ahead. */
+    /*
+     * Adoption rewrites the marker, so also consider the recorded start time, which may be a
+     * second ahead.
+     */
     dc_mark_parse_record(r->text, &record);
     if (record.time_s > 0)
         s->since_ms = DC_MIN(s->since_ms, (record.time_s - 1) * 1000);
@@ -498,7 +531,10 @@ static int hide_object(void *arg, const struct dc_object *o, struct dc_err *err)
     return dc_mark_has_object(r->text, o->name) ? dc_folder_remove(r->folder, o->name, err) : 0;
 }
 
-/* What is older than the mark cannot be told from what others have written, and only gets a delete marker. */
+/*
+ * Versions older than the marker might belong to someone else, so they only get a delete
+ * marker.
+ */
 static int remove_own_versions(struct removing *r, const struct dc_own_versions *own,
                                unsigned *ret_count, struct dc_err *err)
 {
@@ -522,14 +558,20 @@ static int remove_own_versions(struct removing *r, const struct dc_own_versions 
         return fail_to_remove(r, err);
     if (remove_verdict(r, err) != 0)
         return -1;
-    /* The intent has the owner in its name, and is older than the mark. */
+    /*
+     * The intent predates the marker, but its name includes the owner, so delete all its
+     * versions.
+     */
     if (dc_own_versions_remove(&(struct dc_own_versions){.folder = r->folder}, r->intent, "",
                                &had, err) != 0)
         return -1;
     return dc_own_versions_remove(own, r->mark, r->version, &had, err);
 }
 
-/* *ret_done false: no version of the mark is the owner's. */
+/*
+ * Deletes the owner's versions unless they are protected. Sets *ret_done to false if no version
+ * of the marker names the owner.
+ */
 static int remove_versions(struct removing *r, const struct dc_removal *w,
                            struct dc_removed *ret, bool *ret_done, struct dc_err *err)
 {
@@ -547,7 +589,10 @@ static int remove_versions(struct removing *r, const struct dc_removal *w,
     *ret = (struct dc_removed){.kept = mark.is_taken ? ANOTHER_OWNER : ""};
     if (mark.is_taken)
         return 0;
-    /* A delete marker on an object that is older than the mark would break the backup too. */
+    /*
+     * Check the protection of all versions, because hiding one that predates the marker would
+     * also break the backup.
+     */
     const struct dc_own_versions all = {r->folder, is_own_name, r, 0};
     struct dc_protection protection;
     if (dc_own_versions_protection(&all, &protection, err) != 0)
@@ -561,7 +606,10 @@ static int remove_versions(struct removing *r, const struct dc_removal *w,
     return 0;
 }
 
-/* Without a lock, credentials need not allow anything about versions. */
+/*
+ * Falls back to plain deletes if an unlocked backup's credentials have no permissions for
+ * versions.
+ */
 static int remove_marked(struct removing *r, const struct dc_removal *w, struct dc_removed *ret,
                          struct dc_err *err)
 {
@@ -605,7 +653,10 @@ static int remove_backup(struct removing *r, const struct dc_removal *w, struct 
     if (r->found.has_mark) {
         dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
 
-        /* A delete marker ends a hold, whatever lock the bucket has given it. */
+        /*
+         * Ignore a hold's version: a delete marker releases the hold even if the bucket has
+         * locked it.
+         */
         if (dc_folder_load(r->folder, r->mark, is_hold ? NULL : r->version, &text, err) != 0)
             return -1;
         r->text = dc_steal(text.data);
@@ -668,7 +719,7 @@ int dc_owner_lock(const struct dc_store_folder *f, const char *mark, const char 
 
 /* --- Take over --- */
 
-/* Whatever the folder has is the same afterwards, but for the two lines of its mark. */
+/* Changes only the owner and name lines of the marker. */
 static int rewrite_mark(struct removing *r, const struct dc_reservation *w, struct dc_err *err)
 {
     struct dc_folder_owner found;

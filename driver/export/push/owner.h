@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/owner.h - a folder of a bucket has one owner, who alone writes and deletes there. A mark
- * in it says who that is: push/mark.h.
+ * push/owner.h - gives each backup directory a single owner, who alone writes and deletes
+ * there. A marker object names the owner (see push/mark.h).
  *
- *     MARK_ID is written -> the folder is listed: no other MARK_ID, no mark -> the mark is created -> MARK_ID is deleted
+ * To reserve a directory, a writer creates the intent object MARKER_ID, lists the directory to
+ * check for a marker or another intent, creates the marker, and deletes its intent.
  *
- * Of two writers at the same moment at least one sees the other's MARK_ID and gives way, also where the store ignores or refuses
- * conditional writes. Credentials that may not list need a store that keeps the condition.
+ * If two writers race, at least one sees the other's intent and backs off, even without
+ * conditional writes. Credentials without list permission require a store that supports
+ * conditional writes.
  *
- * A hold is such a mark without objects, named DC_BACKUP_HOLD. The obstacle to one is DC_BACKUP_MANIFESTS, if that is missing.
+ * A hold is a marker named DC_BACKUP_HOLD that lists no objects. If the backup has no
+ * manifests, placing a hold reports DC_BACKUP_MANIFESTS as the obstacle.
  */
 #pragma once
 #include <stdbool.h>
@@ -19,60 +22,84 @@
 
 #include "push/mark.h"
 
-/* Strings are borrowed, and not NULL. */
+/* A request to reserve a directory. Strings are borrowed, and not NULL unless noted. */
 struct dc_reservation {
     const char *owner, *owner_name;
-    /* Without any, the mark protects nothing, and two writers at the same moment may both get it. */
+    /*
+     * The objects that the owner will write. If there are none, the marker protects nothing,
+     * and two racing writers may both succeed.
+     */
     const char *const *objects;
     size_t n_objects;
-    /* That must not be there yet. In a folder that the owner has already, only manifests.yaml counts. */
+    /*
+     * Objects that must not exist yet. If the owner already has the directory, only the
+     * manifests are checked.
+     */
     const char *const *absent;
     size_t n_absent;
-    const char *replaces;     /* an owner without objects who loses it; "": none */
-    bool is_locked;           /* then those that are absent have no earlier versions either */
-    const char *zone, *since; /* for the mark's record; NULL: it gets none */
-    const char *indications;  /* may be NULL */
+    const char *replaces; /* An owner to displace if its marker lists no objects, or "". */
+    /* Object Lock is in use, so the `absent` objects must not have old versions either. */
+    bool is_locked;
+    /* The time zone and base backup to record. If `zone` is NULL, no record is written. */
+    const char *zone, *since;
+    const char *indications; /* may be NULL */
     const char *const *lineages;
     size_t n_lineages;
 };
 
 struct dc_removal {
     const char *owner;
-    /* A folder without a mark is the owner's too, if what its manifests name has so many bytes; 0: any number. */
+    /*
+     * Also delete a directory without a marker, provided that the objects in its manifests
+     * total `unmarked_bytes` (0 for any size).
+     */
     bool unmarked;
     uint64_t unmarked_bytes;
-    bool
-        is_locked; /* it was reserved so: its mark counts also where somebody has deleted or overwritten it */
+    /*
+     * The directory was reserved with Object Lock, so its marker counts even if it was deleted
+     * or overwritten.
+     */
+    bool is_locked;
 };
 
 struct dc_removed {
     unsigned count;
-    const char *kept; /* why the folder is not the owner's; static. "": it was */
-    bool held;        /* it is, and stays for its DC_BACKUP_HOLD or a legal hold */
-    bool is_hidden;   /* it has only got delete markers, as the login may do no more */
-    int64_t
-        locked_until_s; /* since 1970: that is why it is kept, and whole; 0: it is not locked */
+    const char *kept; /* Static text that explains why the backup was not deleted, or "". */
+    bool held;        /* The backup was kept because of DC_BACKUP_HOLD or a legal hold. */
+    /* Only delete markers were added, because the credentials cannot delete versions. */
+    bool is_hidden;
+    /* If non-zero, the backup was left intact because it is locked until this Unix time. */
+    int64_t locked_until_s;
 };
 
 struct dc_store_folder;
-/* mark: the name of that object. Both may be repeated after any failure. */
+/*
+ * Reserves a directory. `mark` is the marker's object name. This and dc_owner_remove() are safe
+ * to repeat after any failure.
+ */
 int dc_owner_reserve(const struct dc_store_folder *f, const char *mark,
                      const struct dc_reservation *wanted, struct dc_folder_owner *ret,
                      struct dc_err *err);
 /*
- * The objects of the mark in their order, and then the mark. Succeeds only if the store does not list them any more. In a bucket
- * with versions these are deleted (push/own_versions.h); unless the folder is a locked one, only if the credentials allow it.
+ * Deletes the objects in the order that the marker lists them, and then the marker. Succeeds
+ * only once the store stops listing them. In a versioned bucket, their versions are deleted too
+ * (see push/own_versions.h). For an unlocked directory, that step is skipped if the credentials
+ * do not allow it.
  */
 int dc_owner_remove(const struct dc_store_folder *f, const char *mark,
                     const struct dc_removal *wanted, struct dc_removed *ret,
                     struct dc_err *err);
 /*
- * Give f->lock to every version of the mark and of its objects, whatever was written or deleted
- * since: which of them a recovery reads is in the manifests and indexes, whose key may be gone.
- * DC_NOT_FOUND: no version of the mark is the owner's.
+ * Applies f->lock to every version of the marker and its objects. Only the manifests and
+ * indexes record which versions a recovery needs, and their key may be unavailable. Fails with
+ * DC_NOT_FOUND if no version of the marker names this owner.
  */
 int dc_owner_lock(const struct dc_store_folder *f, const char *mark, const char *owner,
                   struct dc_err *err);
-/* Of a backup whose mark names wanted->replaces, or that has none if that is "". Its objects are those that it has. *ret: it is the owner's. */
+/*
+ * Transfers a backup from the owner wanted->replaces ("" for a backup without a marker) to
+ * wanted->owner, keeping its existing objects. *ret is whether wanted->owner owns it
+ * afterwards.
+ */
 int dc_owner_take_over(const struct dc_store_folder *f, const char *mark,
                        const struct dc_reservation *wanted, bool *ret, struct dc_err *err);

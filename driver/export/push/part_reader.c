@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/part_reader.c - a thread that cuts a file into parts of equal size, with the checksum of each. */
+/*
+ * push/part_reader.c - a thread that splits a stream into equal-sized parts and computes their
+ * checksums.
+ */
 #include "push/part_reader.h"
 
 #include <assert.h>
@@ -11,9 +14,9 @@
 #include "net/wakeup.h"
 #include "net/width.h"
 
-#define STEP ((size_t)DC_MIB) /* is read at once */
+#define STEP ((size_t)DC_MIB) /* Bytes per read. */
 
-#define PARTS_MOST (DC_WIDTH_MOST + 1) /* one for each connection, and one that is read */
+#define PARTS_MOST (DC_WIDTH_MOST + 1) /* One per connection, plus the one being read. */
 
 struct dc_part_reader {
     struct dc_part_file file;
@@ -21,16 +24,16 @@ struct dc_part_reader {
     struct dc_wakeup wakeup;
     struct dc_threads thread;
     struct dc_channel idle, full;
-    struct dc_part *all[PARTS_MOST]; /* NULL: a free place */
+    struct dc_part *all[PARTS_MOST]; /* NULL marks a free slot. */
     unsigned wanted;
     bool keeps;
     _Atomic bool adds_md5;
 
-    /* The thread's until it has ended `full`. */
+    /* Owned by the reader thread until it ends the `full` channel. */
     struct dc_digest *whole;
     char digest[DC_DIGEST_TEXT];
     struct dc_err err;
-    char passing[]; /* for bytes that are only measured */
+    char passing[]; /* Scratch buffer for hashing unbuffered parts. */
 };
 
 static void free_digest(struct dc_digest **d)
@@ -46,7 +49,7 @@ static bool is_stopped(void *arg, struct dc_err *err)
     return dc_channel_get_state(&r->idle) == DC_CHANNEL_CANCELLED;
 }
 
-/* len 0: the file has ended. */
+/* Reads and hashes the next part. p->len is 0 at the end of the stream. */
 static int fill_part(struct dc_part_reader *r, struct dc_part *p, struct dc_err *err)
 {
     const struct dc_export_watch watch = {.stopped = is_stopped, .arg = r};
@@ -106,7 +109,7 @@ static void read_parts(void *arg, unsigned index)
 
 static void wake_nobody(void *arg)
 {
-    (void)arg; /* that the loop has turned is enough: its owner looks */
+    (void)arg; /* Waking the loop is enough, because the caller polls after each iteration. */
 }
 
 static unsigned count_parts(const struct dc_part_reader *r)
@@ -118,7 +121,7 @@ static unsigned count_parts(const struct dc_part_reader *r)
     return n;
 }
 
-/* Without memory for one there are fewer. */
+/* Allocates parts up to the wanted number, making do with fewer if memory runs out. */
 static void add_parts(struct dc_part_reader *r)
 {
     for (struct dc_part **p = r->all; count_parts(r) < r->wanted; p++) {
@@ -170,7 +173,7 @@ int dc_part_reader_new(struct dc_loop *loop, const struct dc_part_file *file, si
 struct dc_part *dc_part_reader_take(struct dc_part_reader *r, bool *ret_ended,
                                     struct dc_err *err)
 {
-    /* In this order: no part comes after the end. */
+    /* Check for the end before polling, or the last part could be missed. */
     const bool has_ended = dc_channel_get_state(&r->full) == DC_CHANNEL_ENDED;
     struct dc_link *link = dc_channel_poll(&r->full);
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/part_reader.h - a thread that cuts a file into parts of equal size, with the checksum of each.
+ * push/part_reader.h - a thread that splits a stream into equal-sized parts and computes their
+ * checksums.
  *
- * So many parts exist and no more: the thread waits until one is put back. Where memory does not
- * hold them all they are only measured, and whoever sends one reads it again from its place.
+ * The number of parts is bounded, and the thread waits for one to be returned. If memory is
+ * short, parts are unbuffered: only their checksum and position are kept, and the sender reads
+ * the data again.
  */
 #pragma once
 #include <stdbool.h>
@@ -16,37 +18,48 @@
 #include "export/disk.h"
 #include "net/loop.h"
 
-/* Where the next byte of a file comes from: a byte of the file; of a packed one, a piece and a byte of that. */
+/*
+ * A read position. `at` is a byte offset or, for compressed formats, a piece number with `skip`
+ * as the offset in that piece.
+ */
 struct dc_file_place {
     uint64_t at;
     size_t skip;
 };
 
 struct dc_part {
-    struct dc_link link; /* the reader's */
-    bool is_kept;        /* false: it is only measured */
-    unsigned number;     /* from 1 on    */
-    size_t len;          /* only the last one is shorter; never 0 */
-    uint64_t disk;       /* bytes of the disk that the file has up to its end */
+    struct dc_link link; /* Private to the reader. */
+    bool is_kept;        /* `data` holds the part. If false, the sender must re-read it. */
+    unsigned number;     /* Starts at 1. */
+    size_t len;          /* Never 0. Only the last part may be short. */
+    uint64_t disk;       /* Progress in disk bytes at the end of this part. */
     char digest[DC_DIGEST_TEXT];
-    char md5[DC_DIGEST_TEXT];   /* "md5:HEX"; "": it was not asked for in time */
-    struct dc_file_place place; /* of its first byte, if it is only measured */
-    char data[];                /* unless it is; then its notes */
+    /* "md5:HEX", or "" if MD5 was not enabled when the part was read. */
+    char md5[DC_DIGEST_TEXT];
+    struct dc_file_place place; /* Where an unbuffered part starts. */
+    char data[]; /* The part's contents or, if it is unbuffered, metadata for re-reading it. */
 };
 
-/* What is cut. Called by one thread, which is not the owner's. */
+/* The stream to split. The callbacks run on the reader's thread. */
 struct dc_part_file {
-    /* The next bytes, at most cap; *ret 0 only at the end. Looks at watch while that takes long. */
+    /*
+     * Reads up to cap bytes, setting *ret to 0 only at the end. Long operations must poll
+     * `watch`.
+     */
     int (*read)(void *arg, const struct dc_export_watch *watch, void *to, size_t cap,
                 size_t *ret, struct dc_err *err);
-    /* How much of the disk is in what was read. */
+    /* Returns the progress in disk bytes. */
     uint64_t (*disk)(const void *arg);
     void *arg;
-    /* Where the next byte comes from; needed only for parts that are not kept. */
+    /* Returns the current read position. Only needed for unbuffered parts. */
     struct dc_file_place (*place)(const void *arg);
-    bool md5;          /* as dc_part_reader_add_md5(), from the first part on */
-    bool skips_digest; /* dc_part_reader_digest() is not needed, and is "" */
-    /* NULL, or called before each part, with so many bytes that stay with it; with NULL if it is kept. */
+    bool md5; /* Compute MD5s from the first part on. */
+    /* Do not hash the whole stream. dc_part_reader_digest() then returns "". */
+    bool skips_digest;
+    /*
+     * Optional. Called before each part with `notes_bytes` of storage for re-read metadata, or
+     * with NULL if the part is buffered.
+     */
     void (*begin_notes)(void *arg, void *notes);
     size_t notes_bytes;
 };
@@ -56,17 +69,21 @@ struct dc_part_reader;
 int dc_part_reader_new(struct dc_loop *loop, const struct dc_part_file *file, size_t part_bytes,
                        struct dc_part_reader **ret, struct dc_err *err);
 /*
- * Have so many parts from here on, all kept or all only measured. None is read before the first
- * call. Parts of the other kind are replaced when they are put back.
+ * Sets the number of parts and whether they are buffered. Reading starts with the first call.
+ * Existing parts are converted when they are returned.
  */
 void dc_part_reader_set_parts(struct dc_part_reader *r, unsigned n, bool are_kept);
-/* The next part, to be put back. NULL: none yet, which wakes the loop when it comes; or *ret_ended, or failed. */
+/*
+ * Returns the next part, which must be passed to dc_part_reader_put_back(). Returns NULL at the
+ * end (*ret_ended), on an error, or if no part is ready yet, in which case the loop is woken
+ * later.
+ */
 struct dc_part *dc_part_reader_take(struct dc_part_reader *r, bool *ret_ended,
                                     struct dc_err *err);
 void dc_part_reader_put_back(struct dc_part_reader *r, struct dc_part *part);
-/* Parts that are begun after this have an MD5, too. */
+/* Enables MD5 checksums for parts that have not been started yet. */
 void dc_part_reader_add_md5(struct dc_part_reader *r);
-/* "sha256:HEX" of the whole file, once it has ended. */
+/* Returns the "sha256:HEX" of the whole stream, once it has ended. */
 const char *dc_part_reader_digest(const struct dc_part_reader *r);
-/* All parts with it. NULL is allowed. */
+/* Frees the reader and all its parts. Accepts NULL. */
 void dc_part_reader_free(struct dc_part_reader *r);

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/push.h - send a disk to a bucket or a container registry.
+ * push/push.h - uploads a disk to a bucket or a container registry.
  *
- *   disk -> file in a format of exports -> parts -> server
+ *   disk -> export format -> parts -> server
  *
- * The caller's thread runs the loop until all is there; another one reads the disk.
+ * The calling thread runs the loop until the upload is complete, while a second thread reads
+ * the disk.
  */
 #pragma once
 #include <stdbool.h>
@@ -19,82 +20,96 @@
 #include "store/object.h"
 
 struct dc_push_progress {
-    uint64_t sent;            /* bytes of the file that the server has                      */
-    uint64_t resumed;         /* of these, what it had from an earlier push of the same disk */
-    uint64_t disk, disk_size; /* of the disk, how much is in what was sent                */
-    uint64_t checked;         /* bytes of the file that were read back; 0: that has not begun */
+    uint64_t sent;            /* bytes of the file that the server has */
+    uint64_t resumed;         /* The part of `sent` that was reused from an interrupted push. */
+    uint64_t disk, disk_size; /* Disk bytes covered by the data sent, and the disk's size. */
+    uint64_t checked;         /* Bytes read back for verification, or 0 before that starts. */
     unsigned retries;
-    const char *waits; /* why a request is tried again later; "": none is */
+    const char *waits; /* Status text that explains a pending retry, or "". */
 };
 
 enum dc_push_content {
     DC_PUSH_DISK,
-    DC_PUSH_IMAGE, /* a disk, also one that has other files beside it */
-    DC_PUSH_TREE,  /* files, as a tar */
+    DC_PUSH_IMAGE, /* A disk, ignoring any files next to disk.img. */
+    DC_PUSH_TREE,  /* A file tree, as a tar archive. */
     DC_PUSH_ANY,
 };
 
-/* Strings are borrowed. */
+/* Parameters of a push. Strings are borrowed. */
 struct dc_push_spec {
-    struct dc_loop *loop; /* nothing else hangs on it that needs to be quick */
+    struct dc_loop *loop; /* Must not serve anything latency-sensitive. */
     const char *path;     /* a disk, or a directory with disk.img or a tree of files */
     enum dc_export_format format;
-    enum dc_push_content content; /* anything else there is DC_PRECONDITION */
-    const char *disk_name;        /* to a registry: of the file in the image */
+    /* The expected kind of source. A mismatch fails with DC_PRECONDITION. */
+    enum dc_push_content content;
+    const char *disk_name; /* For a registry, the disk's file name in the image. */
     /*
-     * url: s3://BUCKET/KEY and the other forms of bucket/object_url.h, or docker://HOST/NAME:TAG.
-     * User, password, headers, ca_pem, insecure, allow and deny are as for reading. With a key, which is for a bucket and a packed format, all is encrypted, and no earlier upload is continued.
+     * The destination: a bucket URL (see bucket/object_url.h) or docker://HOST/NAME:TAG.
+     * Credentials, TLS settings and the address policy work as for a source. `key` enables
+     * encryption, which requires a bucket and a compressed format, and prevents resuming.
      */
     struct dc_source_spec to;
-    /* Where `to` is the index of a chain (chain/names.h): the folder with the one to continue; NULL: none. */
-    const char *changes_since;
-    bool is_standalone; /* no VolumeExport has reserved the folder: push/standalone.h */
-    struct dc_object_lock
-        lock; /* in a bucket: of all that a reader needs, also in earlier folders */
     /*
-     * For parts of 8 MiB, or 1/10,000 of the file; 0: 64 MiB. The disk is read twice where it does
-     * not hold two, and where more connections than it has parts for are faster.
+     * If `to` is a chain index (see chain/names.h), the directory of the base backup. NULL for
+     * a full backup.
+     */
+    const char *changes_since;
+    bool is_standalone; /* No VolumeExport has reserved the directory. See push/standalone.h. */
+    /* The Object Lock for everything that a restore needs, including base backups. */
+    struct dc_object_lock lock;
+    /*
+     * Memory for buffering parts, or 0 for 64 MiB. A part is 8 MiB or 1/10,000 of the file,
+     * whichever is larger. The disk is read twice if two parts do not fit, or if using more
+     * connections than buffers is faster.
      */
     uint64_t memory_bytes;
-    bool read_back;       /* of a bucket: the object is read, and its checksum compared */
-    unsigned connections; /* at most, where more are faster; 0: 32 */
-    unsigned max_tries;   /* of each request, beyond the first */
-    /* All called in the loop's thread. */
+    bool read_back;       /* For a bucket, read the object back and verify its checksum. */
+    unsigned connections; /* Maximum number of connections, or 0 for 32. */
+    unsigned max_tries;   /* Maximum retries per request. */
+    /* All callbacks run on the loop's thread. */
     bool (*stopped)(void *arg);
-    /* After a failure. True: no later push will use the parts in the bucket. NULL: one may. */
+    /*
+     * Optional. Called after a failure. Returns true if no later push will resume the upload.
+     */
     bool (*abandoned)(void *arg);
     /*
-     * All is sent, and the object or tag appears after this: -1 if the disk is not what it was.
-     * NULL: nobody knows more.
+     * Optional. Called after all data is sent, before the object or tag is published. Returns
+     * -1 if the disk has changed.
      */
     int (*check)(void *arg, struct dc_err *err);
-    void (*progress)(void *arg, const struct dc_push_progress *p); /* NULL: nobody asks */
+    void (*progress)(void *arg, const struct dc_push_progress *p); /* Optional. */
     void *arg;
 };
 
 struct dc_push_result {
     struct dc_push_progress progress;
-    bool tree; /* it is a directory of files, and no disk */
+    bool tree; /* The source was a file tree rather than a disk. */
     struct dc_volume_content content;
-    /* Of the file, also of one whose blocks are in a chain; of an image, that of its manifest. With a key, of the object or index as it is stored. */
+    /*
+     * Digest of the complete exported file, even for an incremental backup. For a registry, the
+     * manifest digest. With encryption, the digest of the stored object or index.
+     */
     char digest[DC_DIGEST_TEXT];
-    uint64_t unchanged; /* bytes of the file that the chain had already */
-    char
-        version[DC_VERSION_SIZE]; /* of what `to` names, for a query; "": the bucket has none */
-    char new_chain[512];          /* why changes_since was of no use; "": it was */
+    uint64_t unchanged; /* Compressed bytes reused from base backups. */
+    /* The percent-encoded version ID of the destination, or "" without versioning. */
+    char version[DC_VERSION_SIZE];
+    char new_chain[512]; /* Why `changes_since` could not be used as the base, or "". */
 };
 
 /*
- * To an object of an S3 store, which checks each part against its checksum. The object appears once
- * all of it is there. What another push has left unfinished is used where it is the same. To the index
- * of a chain, which needs a packed format: its object comes first, and the index last.
- * DC_CANCELLED: stopped() was true. DC_EXISTS: the object is part of a complete backup.
+ * Uploads to an object store, which verifies each part's checksum. The object appears only when
+ * it is complete. Matching parts of an interrupted push are reused. If the destination is a
+ * chain index, which requires a compressed format, the data is written first and the index
+ * last.
+ *
+ * Fails with DC_CANCELLED if stopped, and with DC_EXISTS if the object belongs to a complete
+ * backup.
  */
 int dc_push_to_bucket(const struct dc_push_spec *spec, struct dc_push_result *ret,
                       struct dc_err *err);
 /*
- * To a container registry, as an image with the disk, raw or qcow2, in its only layer: KubeVirt boots
- * it as a containerDisk. The tag changes once all is there.
+ * Uploads a raw or qcow2 disk as a single-layer image that KubeVirt can boot as a
+ * containerDisk. The tag is updated last.
  */
 int dc_push_to_registry(const struct dc_push_spec *spec, struct dc_push_result *ret,
                         struct dc_err *err);

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/registry.c - a disk to a container registry, as an image for KubeVirt's containerDisk.
+ * push/registry.c - uploads a disk to a container registry as a KubeVirt containerDisk: first
+ * the layer in chunks, then the config, then the manifest.
  *
- *     layer, part by part -> config -> manifest
+ * See "Pushing a blob in chunks" in the OCI distribution specification, and "Image
+ * Configuration" in the image specification. The registry verifies the layer's digest. After a
+ * broken connection, some registries report how much they received. With others, the layer
+ * upload restarts.
  *
- * OCI distribution specification, "Pushing a blob in chunks"; OCI image specification, "Image Configuration". The registry
- * checks the layer against its digest. Where a broken connection leaves it with half a part, some registries tell how much they
- * have; with others the layer begins again.
- *
- * Not every registry takes such chunks: ghcr.io answers 416 above 4 MiB, and Google's takes only one. So they get smaller, and
- * in the end the layer is made twice: once for its digest, and once while it is sent in one request ("Pushing a blob
- * monolithically").
+ * Chunk support varies: ghcr.io responds with 416 above 4 MiB, and Google's registry accepts
+ * only one chunk. The chunk size is therefore reduced step by step. As a last resort the layer
+ * is generated twice, once for its digest and once to send it in a single request ("Pushing a
+ * blob monolithically").
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,29 +28,33 @@
 #include "registry/manifest.h"
 
 /*
- * A disk as the only layer of a container image: a tar with disk/NAME in it, packed with gzip.
+ * The image's only layer is a gzipped tar archive that contains disk/NAME.
  *
- * KubeVirt's user guide, "containerDisk": the file may be raw or qcow2, lies below /disk, and the user 107 can read it.
+ * KubeVirt's user guide ("containerDisk") requires a raw or qcow2 file in /disk that UID 107
+ * can read.
  */
 
-#define DC_LAYER_HEAD 1024 /* the headers of the directory and of the file */
+#define DC_LAYER_HEAD 1024 /* Size of the tar headers for the directory and the file. */
 
 struct dc_disk_layer {
     struct dc_disk_file file;
     const char *name;
     char head[DC_LAYER_HEAD];
-    uint64_t at, size;        /* of the tar; size 0: not known yet */
-    struct dc_digest *digest; /* of the tar                      */
+    uint64_t at, size;        /* Position in the tar archive, and its size (0 until known). */
+    struct dc_digest *digest; /* Digest of the uncompressed tar archive. */
     char *plain, *packed;
     size_t packed_len, packed_used;
 };
 
 #define BLOCK 512u
 #define END   (2u * BLOCK)
-#define QEMU  "0000153"    /* user and group 107 */
-#define LARGE (1ull << 33) /* a size with 12 octal digits */
+#define QEMU  "0000153"    /* UID and GID 107, in octal. */
+#define LARGE (1ull << 33) /* The smallest size that does not fit into 11 octal digits. */
 
-/* The fields of a header: POSIX.1-2017 pax, "ustar Interchange Format"; the magic is GNU's, for sizes in binary. */
+/*
+ * A tar header (POSIX.1-2017 pax, "ustar Interchange Format"). GNU's magic is used, to allow
+ * binary sizes.
+ */
 struct header {
     char name[100], mode[8], uid[8], gid[8], size[12], mtime[12], checksum[8], type, link[100];
     char magic[8], user[32], group[32], device[16], prefix[155], padding[12];
@@ -89,7 +94,7 @@ static void make_header(char to[BLOCK], const char *name, const char *mode, char
     memcpy(to, &h, sizeof h);
 }
 
-/* a zeroed one is allowed */
+/* Accepts a zeroed struct. */
 static void disk_layer_close(struct dc_disk_layer *l)
 {
     dc_disk_file_close(&l->file);
@@ -99,7 +104,7 @@ static void disk_layer_close(struct dc_disk_layer *l)
     *l = (struct dc_disk_layer){0};
 }
 
-/* Its format is raw or qcow2. */
+/* spec->format must be raw or qcow2. */
 static int disk_layer_open(const struct dc_push_spec *spec, const struct dc_export_watch *watch,
                            struct dc_disk_layer *ret, struct dc_err *err)
 {
@@ -120,7 +125,7 @@ static int disk_layer_open(const struct dc_push_spec *spec, const struct dc_expo
     return -1;
 }
 
-/* Its first byte comes next. What is known of the disk stays. */
+/* Rewinds the layer to its start, keeping the results of the disk scan. */
 static int disk_layer_rewind(struct dc_disk_layer *l, struct dc_err *err)
 {
     l->at = l->file.at = 0;
@@ -151,7 +156,7 @@ static int begin_tar(struct dc_disk_layer *l, const struct dc_export_watch *watc
     return 0;
 }
 
-/* The next bytes of the tar, of which there are some. */
+/* Reads the next bytes of the tar archive. Must not be called at its end. */
 static int read_tar(struct dc_disk_layer *l, const struct dc_export_watch *watch, char *to,
                     size_t cap, size_t *ret, struct dc_err *err)
 {
@@ -189,7 +194,7 @@ static int pack_piece(struct dc_disk_layer *l, const struct dc_export_watch *wat
                : -1;
 }
 
-/* As struct dc_part_file has them; arg: a struct dc_disk_layer. */
+/* The read callback of struct dc_part_file. arg is a struct dc_disk_layer. */
 static int disk_layer_read(void *arg, const struct dc_export_watch *watch, void *to, size_t cap,
                            size_t *ret, struct dc_err *err)
 {
@@ -209,10 +214,11 @@ static int disk_layer_read(void *arg, const struct dc_export_watch *watch, void 
 
 #define CHUNK     (16 * DC_MIB)
 #define CHUNK_MIN DC_MIB
-#define CHUNK_MAX (32 * DC_MIB) /* of which two are in memory */
+#define CHUNK_MAX (32 * DC_MIB) /* Two chunks are held in memory. */
 #define TYPE(x)   "application/vnd.oci.image." x
 #define BYTES     "application/octet-stream"
-enum { BUFFERS = 2, MAX_LAYERS = 5 }; /* MAX_LAYERS: beginnings of it */
+/* MAX_LAYERS limits how often the layer upload is started. */
+enum { BUFFERS = 2, MAX_LAYERS = 5 };
 enum {
     STATUS_CREATED = 201,
     STATUS_BAD_REQUEST = 400,
@@ -227,12 +233,12 @@ struct push {
     struct dc_registry_target to;
     struct dc_disk_layer layer;
     struct dc_part_reader *reader;
-    size_t chunk;       /* bytes in each request; 0: a blob is sent whole */
-    uint64_t chunk_min; /* as the registry has named it */
-    bool wants_other; /* the registry has refused the chunks, and `chunk` is what to try next */
-    bool lost_second; /* it has forgotten an upload at its second chunk before */
-    struct dc_call_stream stream; /* of a layer that is sent whole */
-    char *at;                     /* where the upload goes on; NULL: none is open */
+    size_t chunk;       /* Bytes per request, or 0 for monolithic uploads. */
+    uint64_t chunk_min; /* The minimum chunk size that the registry reported. */
+    bool wants_other; /* The registry rejected the chunk size, so retry with the new `chunk`. */
+    bool lost_second; /* The registry has already lost an upload at its second chunk once. */
+    struct dc_call_stream stream; /* The request body for a monolithic layer upload. */
+    char *at;                     /* The URL of the open upload, or NULL. */
     uint64_t sent;                /* bytes of the layer that the registry has */
     char digest[DC_DIGEST_TEXT], tar_digest[DC_DIGEST_TEXT];
     struct dc_push_result result;
@@ -251,7 +257,7 @@ static void report(struct push *p)
         p->spec->progress(p->spec->arg, &p->result.progress);
 }
 
-/* Each turn of the loop is an occasion to say how far it is, and why it waits. */
+/* Reports progress and checks for cancellation. Called on every loop iteration. */
 static bool report_and_look(void *arg)
 {
     struct push *p = arg;
@@ -273,7 +279,7 @@ static int move_on(struct push *p, const struct dc_registry_call *c, struct dc_e
 
 /* --- An upload --- */
 
-/* Registries keep the bytes of an upload that was left, for days. */
+/* Deletes the open upload, which the registry would otherwise keep for days. */
 static void cancel_upload(struct push *p)
 {
     DC_AUTO(dc_registry_call_end)
@@ -293,7 +299,10 @@ static void heed_limits(struct push *p, const struct dc_call *c)
     p->chunk = c->chunk_min > CHUNK_MAX ? 0 : DC_MAX(p->chunk, (size_t)c->chunk_min);
 }
 
-/* A request with a chunk was refused with this status, or the one that ends the upload. */
+/*
+ * Adapts the chunk size after the registry rejected a chunk, or the final request, with this
+ * status.
+ */
 static void learn_from_refusal(struct push *p, int status, const struct dc_err *err)
 {
     const bool is_size = status == STATUS_TOO_LARGE || status == STATUS_BAD_RANGE;
@@ -328,8 +337,9 @@ static int begin_upload(struct push *p, struct dc_err *err)
 }
 
 /*
- * Only "201 Created" says that it is there ("Pushing blobs" and "Pushing Manifests"). After another good status the registry is
- * asked for it. what: its path in the repository.
+ * Confirms that a blob or manifest was stored. Only "201 Created" guarantees that ("Pushing
+ * blobs", "Pushing Manifests"), so any other success is checked with HEAD. `what` is the path
+ * within the repository.
  */
 static int check_stored(struct push *p, const struct dc_call *put, const char *what,
                         const char *digest, struct dc_err *err)
@@ -340,7 +350,7 @@ static int check_stored(struct push *p, const struct dc_call *put, const char *w
 
     if (put->status != STATUS_CREATED) {
         head.accept = "Accept: " TYPE("manifest.v1+json") ", */*";
-        /* Blobs that exist are often served by another host. */
+        /* A redirect counts as found, since blobs are often served from another host. */
         if (dc_registry_call_run(&p->to, &head, err) != 0 && head.call.status / 100 != 3 &&
             head.call.status != STATUS_NOT_FOUND)
             return -1;
@@ -380,12 +390,16 @@ static int end_upload(struct push *p, const char *digest, struct dc_err *err)
 
     if (dc_registry_call_run(&p->to, &c, err) == 0)
         return check_blob(p, &c.call, digest, err);
-    if (c.call.status == STATUS_BAD_REQUEST && p->sent > p->chunk) /* it has kept only one */
+    /* The registry probably kept only one of the chunks. */
+    if (c.call.status == STATUS_BAD_REQUEST && p->sent > p->chunk)
         learn_from_refusal(p, c.call.status, err);
     return -1;
 }
 
-/* A blob in one request; blob: its body or stream, and len. Each try has an upload of its own, which has no bytes yet. */
+/*
+ * Uploads a blob in one request, using the body or stream and the length in `blob`. Each
+ * attempt starts a new upload.
+ */
 static int send_whole(struct push *p, const struct dc_call *blob, const char *digest,
                       struct dc_err *err)
 {
@@ -411,7 +425,7 @@ static int send_whole(struct push *p, const struct dc_call *blob, const char *di
     return -1;
 }
 
-/* "0-LAST" */
+/* Parses a Range header, "0-LAST", into the number of bytes received. */
 static bool has_bytes(const char *range, uint64_t *ret)
 {
     const char *dash = strchr(range, '-');
@@ -419,11 +433,14 @@ static bool has_bytes(const char *range, uint64_t *ret)
 
     if (!dash || !dc_parse_u64(dash + 1, &last))
         return false;
-    *ret = last > 0 ? last + 1 : 0; /* "0-0": nothing, too */
+    *ret = last > 0 ? last + 1 : 0; /* Registries also send "0-0" for an empty upload. */
     return true;
 }
 
-/* How much of the part the registry has got; DC_CHANGED: the upload is gone. */
+/*
+ * Asks the registry how much of the current chunk it has. Fails with DC_CHANGED if the upload
+ * cannot be resumed.
+ */
 static int ask_progress(struct push *p, size_t len, size_t *done, struct dc_err *err)
 {
     DC_AUTO(dc_registry_call_end)
@@ -432,7 +449,7 @@ static int ask_progress(struct push *p, size_t len, size_t *done, struct dc_err 
 
     if (dc_registry_call_run(&p->to, &c, err) != 0 && err->kind != DC_BAD_INPUT)
         return -1;
-    dc_err_clear(err); /* not every registry answers this */
+    dc_err_clear(err); /* Not every registry supports this request. */
     if (!has_bytes(c.call.range, &has) || has < p->sent || has > p->sent + len)
         return dc_fail(err, DC_CHANGED, 0, "%s: the registry has lost a part", p->to.name);
     *done = (size_t)(has - p->sent);
@@ -441,7 +458,7 @@ static int ask_progress(struct push *p, size_t len, size_t *done, struct dc_err 
 
 static int send_part(struct push *p, const char *data, size_t len, struct dc_err *err)
 {
-    unsigned tries = 0; /* in a row that have brought nothing */
+    unsigned tries = 0; /* Consecutive attempts without progress. */
 
     for (size_t done = 0; done < len;) {
         DC_AUTO(dc_registry_call_end)
@@ -499,7 +516,7 @@ static int open_layer(struct push *p, struct dc_err *err)
     return 0;
 }
 
-/* Read all of the layer, for its digests and *ret_bytes. Its parts are sent unless it is to go whole. */
+/* Reads the whole layer to get its digests and size. In chunked mode, also sends each chunk. */
 static int read_layer(struct push *p, uint64_t *ret_bytes, struct dc_err *err)
 {
     const struct dc_part_file file = {
@@ -532,7 +549,10 @@ static int read_layer(struct push *p, uint64_t *ret_bytes, struct dc_err *err)
     return dc_digest_finish(p->layer.digest, p->tar_digest, err);
 }
 
-/* The reader's thread has ended. The registry refuses bytes that are not those of the digest. */
+/*
+ * Regenerates the layer for a monolithic upload, after the reader thread has exited. If the
+ * data has changed, the registry rejects the digest.
+ */
 static int read_layer_again(struct dc_call_stream *s, uint64_t at, void *to, size_t cap,
                             size_t *ret, struct dc_err *err)
 {
@@ -564,7 +584,7 @@ static int send_layer(struct push *p, struct dc_err *err)
                       p->digest, err);
 }
 
-/* An upload that the registry has forgotten begins again; so does a disk that was written meanwhile. */
+/* Uploads the layer, starting over if the registry loses the upload or the disk is modified. */
 static int store_layer(struct push *p, struct dc_err *err)
 {
     for (unsigned begun = 1; send_layer(p, err) != 0; p->result.progress.retries++) {
@@ -579,7 +599,7 @@ static int store_layer(struct push *p, struct dc_err *err)
     return err->kind == DC_OK ? 0 : -1;
 }
 
-/* --- What is said of it --- */
+/* --- Config and manifest --- */
 
 static json_t *make_config(const struct push *p)
 {
@@ -609,7 +629,7 @@ static json_t *make_manifest(const struct push *p, const char *config, size_t co
                      "size", (json_int_t)p->sent);
 }
 
-/* Takes made. Its text, from malloc, and digest. */
+/* Serialises `made` into a malloc'ed string and computes its digest. Steals the reference. */
 static int make_text(json_t *made, char **ret, char digest[DC_DIGEST_TEXT], struct dc_err *err)
 {
     dc_autojson json_t *document = made;

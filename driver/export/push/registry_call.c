@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/registry_call.c - requests to a container registry that write to one repository, one after the other.
+ * push/registry_call.c - sequential, authenticated requests for pushing to one registry
+ * repository.
  */
 #include "push/registry_call.h"
 
@@ -16,7 +17,7 @@
 #include "decant/cleanup.h"
 #include "registry/client.h"
 
-#define SPARE_MS 30000 /* a part may take a while to arrive */
+#define SPARE_MS 30000 /* Renew tokens this early, since a chunk may take a while to upload. */
 
 static struct dc_registry_target *target_of(const struct dc_call *c)
 {
@@ -33,7 +34,10 @@ char *dc_registry_url(const struct dc_registry_target *r, const char *what)
     return dc_asprintf("%s%s/%s", r->base.text, r->image.name, what);
 }
 
-/* Uploads may go to another host, which gets no login. */
+/*
+ * Checks whether url has the registry's origin. Uploads may go to another host, which must not
+ * get credentials.
+ */
 static int is_at_home(const struct dc_registry_target *r, const char *url, bool *ret,
                       struct dc_err *err)
 {
@@ -77,7 +81,7 @@ static int address(struct dc_call *call, struct dc_http_spec *ask, struct dc_err
     return 0;
 }
 
-/* The document with errors, as far as it fits: {"errors":[{"code":...,"message":...}]}. */
+/* Appends the first message from an error response: {"errors":[{"code":...,"message":...}]}. */
 static void add_reason(const struct dc_call *call, struct dc_err *err)
 {
     struct dc_err ignored = {0};
@@ -189,7 +193,7 @@ void dc_registry_target_close(struct dc_registry_target *r)
     dc_secret_free(&r->token);
 }
 
-/* --- Login --- */
+/* --- Authentication --- */
 
 static int get_token(struct dc_registry_target *r, struct dc_err *err)
 {
@@ -214,7 +218,7 @@ static int get_token(struct dc_registry_target *r, struct dc_err *err)
     return 0;
 }
 
-/* authenticate: what a refusal asks for. */
+/* Handles the WWW-Authenticate header of a 401. */
 static int log_in(struct dc_registry_target *r, const char *authenticate, struct dc_err *err)
 {
     if (dc_challenge_parse(authenticate, &r->challenge, err) != 0)
@@ -234,7 +238,7 @@ int dc_registry_call_run(struct dc_registry_target *r, struct dc_registry_call *
         return -1;
     if (dc_call_run(&c->call, err) == 0)
         return 0;
-    /* The first call has no login, and is told which one is wanted. A token may expire earlier than it said. */
+    /* A 401 is expected for the first, anonymous call, and when a token expires early. */
     if (c->call.status != 401 || !c->call.authenticate[0] || r->basic)
         return -1;
     /* Only the registry may specify the token service that gets the password. */

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/sealed_file.c - a packed file, encrypted with age in the thread that packs it. */
+/*
+ * push/sealed_file.c - encrypts a compressed stream with age, on the thread that compresses it.
+ */
 #include "push/sealed_file.h"
 
 #include <assert.h>
@@ -8,18 +10,18 @@
 
 #include "base/num.h"
 
-/* Of the chunks that a part has, wholly or not. */
+/* The tags of all chunks that overlap a part. */
 struct dc_sealed_notes {
-    uint64_t at; /* of the part in the file */
+    uint64_t at; /* The part's offset in the encrypted file. */
     size_t n;
     struct chunk_note {
         uint8_t tag[DC_AGE_TAG];
-        uint32_t len; /* plain */
+        uint32_t len; /* Plaintext length. */
         bool is_last;
     } of[];
 };
 
-/* The one with this byte of the file; for the header, the first. */
+/* Returns the number of the chunk at a file offset, or 0 within the header. */
 static uint64_t find_chunk(const struct dc_sealed_file *s, uint64_t at)
 {
     return at < s->payload.start ? 0 : (at - s->payload.start) / DC_AGE_SEALED;
@@ -76,7 +78,7 @@ static void note_chunk(struct dc_sealed_file *s)
     memcpy(note->tag, s->sealed + note->len, DC_AGE_TAG);
 }
 
-/* After the last one nothing changes. */
+/* Encrypts the next chunk. Does nothing after the last one. */
 static int seal_next_chunk(struct dc_sealed_file *s, const struct dc_export_watch *watch,
                            struct dc_err *err)
 {
@@ -127,7 +129,7 @@ static uint64_t count_disk(const void *arg)
     return s->plain.disk(s->plain.arg);
 }
 
-/* Of the first plain byte of the chunk that the next byte is in. */
+/* Returns the plaintext position of the start of the chunk that contains the next byte. */
 static struct dc_file_place find_place(const void *arg)
 {
     const struct dc_sealed_file *s = arg;
@@ -161,7 +163,7 @@ struct dc_part_file dc_sealed_file_wrap(struct dc_sealed_file *s,
                                                     sizeof(struct chunk_note)};
 }
 
-/* --- A part again --- */
+/* --- Re-encrypting a part --- */
 
 static int seal_again(struct dc_resealing *r, const struct chunk_note *note, struct dc_err *err)
 {

@@ -38,7 +38,7 @@ static int get_volume_len(const char *name)
                : dc_blocks_volume_len(name);
 }
 
-/* Another object of the volume that is pushed. Returns ret. */
+/* Builds the name of the pushed volume's object with the given extension. Returns ret. */
 static const char *name_object(const struct dc_store_folder *f, const char *ending,
                                char ret[NAME_SIZE])
 {
@@ -52,10 +52,14 @@ static const char *name_object(const struct dc_store_folder *f, const char *endi
 struct search {
     const struct dc_store_folder *folder;
     char index[NAME_SIZE];
-    char path[NAME_SIZE]; /* of the folder, as other indexes reference it: "../monday/" */
+    /* The target directory as other indexes reference it, such as "../monday/". */
+    char path[NAME_SIZE];
 };
 
-/* A chain references only objects of its own volume, so other indexes are not read. */
+/*
+ * Fails if o is a sibling backup's index that references the target. Chains only reference
+ * their own volume, so other volumes' indexes are skipped.
+ */
 static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *err)
 {
     const struct search *s = arg;
@@ -70,8 +74,9 @@ static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *
     (void)snprintf(there.path, sizeof there.path, "../%.*s/", len, o->name);
     if (strcmp(there.path, s->path) == 0)
         return 0;
+    /* The index is encrypted. */
     if (dc_folder_read(&there, s->index, &index, err) != 0 ||
-        (!dc_starts_with(index, "decant-chain ") && /* it is encrypted */
+        (!dc_starts_with(index, "decant-chain ") &&
          dc_folder_read(&there, name_object(&there, DC_BACKUP_ETAGS, name), &etags, err) != 0))
         return -1;
     if (!strstr(etags ? etags : index, s->path))
@@ -88,7 +93,7 @@ static int check_neighbours(struct search *s, struct dc_err *err)
     const char *path = store->path + store->top;
     const struct dc_store_folder parent = {.store = store, .path = "../"};
 
-    if (!path[0]) /* no index can reference the top of a bucket */
+    if (!path[0]) /* No index can reference the root of a bucket. */
         return 0;
     const char *slash = memrchr(path, '/', strlen(path) - 1);
     (void)snprintf(s->path, sizeof s->path, "../%s", slash ? slash + 1 : path);

@@ -1,28 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/standalone.h - what a push does in place of a VolumeExport, which reserves a new folder
- * for each backup: it protects the backups that exist, and marks its own.
+ * push/standalone.h - safeguards for a push without a VolumeExport, which would reserve a new
+ * directory. The push itself must protect existing backups and mark its own.
  */
 #pragma once
 
 #include "push/folder.h"
 
-/* In the marker: "files" or "disk". */
+/* Marker key whose value is "files" or "disk". */
 #define DC_MARK_CONTENT "\ncontent "
 
-/* The length of "disk" in "disk.zst"; 0: no chain stores blocks under this name. */
+/*
+ * Returns the length of the volume name, such as "disk" in "disk.zst", or 0 if name is not that
+ * of a chain's data object.
+ */
 int dc_blocks_volume_len(const char *name);
 
 /*
- * Before the object or chain that the url of f's store references is written. DC_EXISTS: a
- * backup needs what would be replaced. *ret_replaces: the volume has an index in f.
+ * Checks that the object or chain at the store's URL may be written. Fails with DC_EXISTS if a
+ * backup depends on it. *ret_replaces is whether the volume already has an index in f.
  */
 int dc_standalone_check_target(const struct dc_store_folder *f, bool *ret_replaces,
                                struct dc_err *err);
 
 /*
- * Writes the chain's marker, unless a VolumeExport owns the folder. blocks: the object that the
- * push stores. since: its base, or NULL.
+ * Writes the chain's marker, unless a VolumeExport owns the directory. `blocks` is the name of
+ * the data object, and `since` is the base backup or NULL.
  */
 int dc_standalone_write_marker(const struct dc_store_folder *f, const char *blocks,
                                const char *since, bool is_tree, struct dc_err *err);

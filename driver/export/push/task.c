@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/task.c - both ends of a confined push. The spec's callbacks travel as questions. */
+/*
+ * push/task.c - both ends of a sandboxed push. The child forwards the spec's callbacks to the
+ * parent as messages.
+ */
 #include "push/task.h"
 
 #include <stdbool.h>
@@ -13,7 +16,7 @@
 #include "registry/reference.h"
 #include "store/object.h"
 
-/* What a struct dc_push_spec has beside a task's own members. */
+/* The fields of struct dc_push_spec that struct dc_task_call does not already carry. */
 struct order {
     enum dc_export_format format;
     enum dc_push_content content;
@@ -21,7 +24,8 @@ struct order {
     unsigned connections, max_tries;
     bool read_back, continues, is_standalone;
     char disk_name[32];
-    char changes_since[DC_CHAIN_NAME + 2]; /* a name that is cut is still too long */
+    /* One spare byte, so that a truncated name is still rejected as too long. */
+    char changes_since[DC_CHAIN_NAME + 2];
 };
 
 enum { IS_AT, IS_ABANDONED, IS_UNCHANGED };
@@ -113,7 +117,7 @@ const struct dc_task dc_push_task = {"push", run_push};
 
 struct parent_end {
     const struct dc_push_spec *spec;
-    struct dc_err changed; /* what the spec's check has said */
+    struct dc_err changed; /* The error from the spec's check() callback. */
 };
 
 static bool is_stopped(void *arg)
@@ -142,7 +146,10 @@ static bool answer_child(void *arg, const void *question, size_t len)
     return true;
 }
 
-/* The digest and the version go into manifests and urls. */
+/*
+ * Validates the untrusted child's result, since the digest and version end up in manifests and
+ * URLs.
+ */
 static bool take_result(const struct dc_buf *output, struct dc_push_result *ret)
 {
     struct dc_push_result r;

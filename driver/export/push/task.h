@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/task.h - a push in a confined child, which reaches the disk and the server alone. */
+/*
+ * push/task.h - runs a push in a sandboxed child that can access only the disk and the server.
+ */
 #pragma once
 #include "confine/confine.h"
 #include "confine/task.h"
@@ -8,6 +10,6 @@
 
 extern const struct dc_task dc_push_task;
 
-/* As dc_push_to_bucket() or dc_push_to_registry(), by the kind of spec->to. */
+/* Runs dc_push_to_bucket() or dc_push_to_registry(), depending on the kind of spec->to. */
 int dc_push(const struct dc_confine_options *options, const struct dc_push_spec *spec,
             struct dc_push_result *ret, struct dc_err *err);

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/unfinished.c - an upload from its start to its object.
+ * push/unfinished.c - the life cycle of a multipart upload.
  *
- * Amazon orders writes by when they were begun, so an old upload can be completed with success
- * and stay hidden: "Concurrent multipart upload operations" in its S3 user guide.
+ * AWS orders writes by their start time, so an old upload can complete successfully and still
+ * be hidden by a newer object. See "Concurrent multipart upload operations" in the S3 user
+ * guide.
  */
 #include "push/unfinished.h"
 
@@ -20,7 +21,10 @@ enum { STATUS_BAD_REQUEST = 400, STATUS_NOT_IMPLEMENTED = 501 };
 #define UPLOAD_CALL(u, OP, ...) \
     DC_FOLDER_CALL((u)->folder, OP, (u)->name, .upload = &(u)->upload, __VA_ARGS__)
 
-/* An upload that cannot be used is none; a store that does not answer is a failure. */
+/*
+ * Clears the error if the store merely refused the request. Outages, cancellation and lack of
+ * memory remain errors.
+ */
 static int forgive_refusal(struct dc_err *err)
 {
     if ((err->kind == DC_REMOTE && dc_err_http_status(err) != STATUS_NOT_IMPLEMENTED) ||
@@ -30,7 +34,7 @@ static int forgive_refusal(struct dc_err *err)
     return 0;
 }
 
-/* --- What is there --- */
+/* --- Finding an upload to resume --- */
 
 static int note_latest(void *arg, const struct dc_object *o, struct dc_err *err)
 {
@@ -43,7 +47,10 @@ static int note_latest(void *arg, const struct dc_object *o, struct dc_err *err)
     return latest->name ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "upload");
 }
 
-/* DC_EXISTS: the object may have been written since. Its date has whole seconds. */
+/*
+ * Fails with DC_EXISTS if the object may have been written after the upload started. Its date
+ * has one-second resolution.
+ */
 static int check_age(const struct dc_unfinished *u, int64_t begun_ms, struct dc_err *err)
 {
     struct dc_object object;
@@ -55,14 +62,17 @@ static int check_age(const struct dc_unfinished *u, int64_t begun_ms, struct dc_
     return dc_fail(err, DC_EXISTS, 0, "the upload is older than the object");
 }
 
-/* The parts come first: a directory refuses to list those of a push that still runs. */
+/*
+ * List the parts before checking the age, because a directory store rejects that while another
+ * push is still running.
+ */
 static int take_over(struct dc_unfinished *u, int64_t begun_ms, struct dc_err *err)
 {
     if (dc_store_run(&UPLOAD_CALL(u, LIST_PARTS), NULL, NULL, err) != 0)
         return -1;
     if (check_age(u, begun_ms, err) == 0)
         return 0;
-    if (err->kind == DC_EXISTS) /* no push will use the parts, and stores charge for them */
+    if (err->kind == DC_EXISTS) /* No push will use these parts, and stores charge for them. */
         dc_unfinished_abort(u);
     return -1;
 }
@@ -93,7 +103,7 @@ bool dc_unfinished_has_part(const struct dc_unfinished *u, const struct dc_part 
            (dc_etag_to_md5(stored->etag, md5) && strcmp(md5, part->md5) == 0);
 }
 
-/* --- Its start and its end --- */
+/* --- Starting, completing and aborting --- */
 
 void dc_unfinished_abort(struct dc_unfinished *u)
 {
@@ -134,7 +144,10 @@ static bool is_another(const struct dc_object *made, const struct dc_object *sho
     return made->version[0] && shown->version[0] && strcmp(made->version, shown->version) != 0;
 }
 
-/* Credentials that may only write cannot see it; check_age() lets them resume nothing. */
+/*
+ * Checks that the completed object is the current one. Write-only credentials skip this, which
+ * is safe because they never resume an upload.
+ */
 static int check_visible(const struct dc_unfinished *u, const struct dc_object *made,
                          struct dc_err *err)
 {

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * push/unfinished.h - finds, completes and gives up an upload in parts.
+ * push/unfinished.h - finds, resumes, completes and aborts multipart uploads.
  *
- * The store is asked for all of it, so that any process on any machine can go on with what
- * another one has begun.
+ * All state comes from the store, so any process on any host can resume another's upload.
  */
 #pragma once
 #include <stdbool.h>
@@ -17,28 +16,31 @@ struct dc_unfinished {
     const struct dc_store_folder *folder;
     const char *name;
     struct dc_multipart upload;
-    bool is_hopeless; /* no later push could find or complete it */
+    bool is_hopeless; /* No later push could find or complete this upload. */
 };
 
 /*
- * The latest upload, if it is safe to go on with; else upload.id stays NULL. An upload that is
- * older than the object is aborted.
+ * Finds the latest upload, if it is safe to resume. Otherwise upload.id stays NULL. An upload
+ * that predates the existing object is aborted.
  */
 int dc_unfinished_find(struct dc_unfinished *u, struct dc_err *err);
 
-/* In place of the one that *u has, which is aborted. */
+/* Starts a new upload, aborting the current one if there is any. */
 int dc_unfinished_begin(struct dc_unfinished *u, struct dc_err *err);
 
-/* Whether the store has these bytes as that part: by SHA-256, or by an ETag that is its MD5. */
+/* Returns whether the store already has this part, by comparing the SHA-256 or an MD5 ETag. */
 bool dc_unfinished_has_part(const struct dc_unfinished *u, const struct dc_part *part);
 
-/* Makes the object of the first n parts. DC_CHANGED: the store shows another one even so. */
+/*
+ * Completes the upload from its first n parts. Fails with DC_CHANGED if the store then shows a
+ * different object.
+ */
 int dc_unfinished_complete(struct dc_unfinished *u, unsigned n, struct dc_object *ret,
                            struct dc_err *err);
 
-/* If the store does it within seconds, and these credentials may ask for that. */
+/* Aborts the upload on a best-effort basis, giving up after a few seconds. */
 void dc_unfinished_abort(struct dc_unfinished *u);
 
-/* The same with all uploads to a name. -1: the store does not answer. */
+/* Aborts all uploads for a name. Ignores refusals, but fails if the store is unreachable. */
 int dc_unfinished_abort_all(const struct dc_store_folder *f, const char *name,
                             struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/written.c - write -> lock -> read back. */
+/* push/written.c - writes an object, locks it and reads it back. */
 #include "push/written.h"
 
 #include <inttypes.h>
@@ -31,7 +31,10 @@ static int add_to_digest(struct dc_call_range *range, const void *data, size_t l
 
 static int read_piece(const struct dc_store_folder *f, struct reading *r, struct dc_err *err)
 {
-    /* Without a lock the credentials need not allow reading versions. */
+    /*
+     * Request a specific version only with a lock, since the credentials may not otherwise
+     * allow it.
+     */
     struct dc_store_call c = DC_FOLDER_CALL(
         f, READ, r->what->name, .version = f->lock.until_s > 0 ? r->what->version : NULL,
         .range = &r->range);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* push/written.h - writes short objects, and proves that any object is as it was sent. */
+/* push/written.h - writes small objects, and verifies uploaded objects of any size. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -13,7 +13,7 @@
 struct dc_written {
     const char *name;
     bool reads_back;
-    /* NULL, or hears how many bytes were read back. */
+    /* Optional. Receives the number of bytes read back so far. */
     void (*progress)(void *arg, uint64_t bytes);
     void *arg;
 
@@ -23,21 +23,25 @@ struct dc_written {
     char version[DC_VERSION_SIZE];
 };
 
-/* Sees that it has the folder's lock, and reads it back. DC_CHANGED: it is something else. */
+/*
+ * Ensures that the object has f->lock and, with `reads_back`, verifies its contents. Fails with
+ * DC_CHANGED if they differ.
+ */
 int dc_written_check(const struct dc_store_folder *f, const struct dc_written *w,
                      struct dc_err *err);
 
-/* With one request, and that check. */
+/* Writes an object in one request, and then calls dc_written_check(). */
 int dc_put_text(const struct dc_store_folder *f, const struct dc_buf *text,
                 struct dc_written *w, struct dc_err *err);
 
 enum dc_put_created {
-    DC_PUT_TAKEN,   /* the store has kept the condition, or ignores it */
-    DC_PUT_EXISTS,  /* nothing was written; an earlier try may be what is there */
-    DC_PUT_UNKNOWN, /* nothing was written, as the store refuses the condition */
+    DC_PUT_TAKEN, /* The object was written. The store may have ignored the condition. */
+    /* Not written, because the object exists, possibly from an earlier attempt. */
+    DC_PUT_EXISTS,
+    DC_PUT_UNKNOWN, /* Not written, because the store rejects conditional writes. */
 };
 
-/* Unless there is such an object, and without the check. */
+/* Writes an object only if it does not exist. Does not verify it. */
 int dc_put_text_if_absent(const struct dc_store_folder *f, const char *name,
                           const struct dc_buf *text, enum dc_put_created *ret,
                           struct dc_err *err);
