@@ -1,39 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/arguments.h - the words SOURCE and TARGET, and the options that go with them. */
+/* copy/arguments.h - parses the SOURCE and TARGET arguments and their options. */
 #pragma once
 #include "copy/options.h"
 #include "decant/fill.h"
 #include "decant/source.h"
 #include "net/url.h"
 
-/* --- The word SOURCE, and who logs in there --- */
+/* --- The SOURCE argument and its credentials --- */
 
 struct copy_source {
     struct dc_source_spec spec; /* points into this struct and argv */
     char *ca_pem, *user, *password, *key;
-    char *token; /* header with the session token of an S3 store; NULL: none */
-    struct copy_web_identity *identity; /* renews spec.login; NULL: none */
-    const char **headers;   /* it and those of the command line; NULL: these alone */
-    char *path;             /* url that was decoded, or made; NULL: it need not be */
-    char *archive;          /* the file that an image is in; NULL: none */
-    bool has_files;         /* it is taken as a tree of files */
-    char name[DC_URL_NAME]; /* for people: without user, password and query */
-    char login_note
-        [512]; /* which login of this machine is used, or why one is not; "": nothing to say */
+    char *token; /* The S3 session token header, or NULL. */
+    /* Renews the temporary credentials in `spec`. May be NULL. */
+    struct copy_web_identity *identity;
+    /* `token` followed by the --header lines, or NULL if there is no token. */
+    const char **headers;
+    char *path;             /* Storage for a decoded or generated URL, or NULL. */
+    char *archive;          /* Path of the OCI archive, or NULL. */
+    bool has_files;         /* The source is copied as a tree of files. */
+    char name[DC_URL_NAME]; /* Display name, without credentials or query. */
+    /* Explains which local credentials were used, or why none were. May be "". */
+    char login_note[512];
 };
 
-/* DC_BAD_INPUT: the command line is wrong. *ret ends in copy_source_done(). */
+/*
+ * Parses SOURCE and finds its credentials. DC_BAD_INPUT means a usage error. Free *ret with
+ * copy_source_done().
+ */
 int copy_source_take(const struct copy_settings *s, struct copy_source *ret,
                      struct dc_err *err);
 /* The part of copy_source_take() that applies --user, --ca-file, --key and network options. */
 int copy_take_access(const struct copy_settings *s, struct copy_source *src,
                      struct dc_err *err);
-void copy_source_done(struct copy_source *src); /* a zeroed one is allowed */
+void copy_source_done(struct copy_source *src); /* Accepts a zeroed struct. */
 
-/* After the message of a failure that a login may be the cause of: say login_note. */
+/*
+ * Prints where the credentials came from, if they may have caused err. Call this after printing
+ * the error.
+ */
 void copy_source_explain(const struct copy_source *src, const struct dc_err *err);
 
-/* Set user and password to those that container tools have kept for this image, if any; and login_note. */
+/*
+ * Looks up the credentials that container tools have stored for an image, and records their
+ * origin in src.
+ */
 struct dc_reference;
 void copy_registry_login(const struct dc_reference *image, struct copy_source *src);
 
@@ -42,9 +53,15 @@ void copy_registry_login(const struct dc_reference *image, struct copy_source *s
 #define COPY_S3_SCHEME     "s3://"
 #define COPY_GOOGLE_SCHEME "gs://"
 
-/* Its url; a key stands there as it is, or with escapes as in a URL. */
+/*
+ * Builds the source URL for an s3:// or gs:// argument. The key may be literal or
+ * percent-encoded.
+ */
 int copy_object_take(const char *word, struct copy_source *src, struct dc_err *err);
-/* Keys of the environment, unless s has some; for other sources nothing. After src->spec.headers are set. */
+/*
+ * Loads bucket credentials from the environment, unless --user was given or the source is not a
+ * bucket. Call this after setting src->spec.headers.
+ */
 int copy_object_login(const struct copy_settings *s, struct copy_source *src,
                       struct dc_err *err);
 
@@ -52,40 +69,43 @@ int copy_add_session_token(const char *token, struct copy_source *src, struct dc
 
 /* --- SOURCE is a tree of files --- */
 
-/* By --content, or by its url. */
+/* Returns whether SOURCE is a tree of files, based on --content or the form of its URL. */
 bool copy_wants_files(const struct copy_settings *s);
-/* hf://, with hub and token of the environment. */
+/* Parses an hf:// source, taking the endpoint and token from the environment. */
 int copy_hub_take(const char *word, struct copy_source *src, struct dc_err *err);
-/* Once all else of src is set. */
+/* Applies the options for file trees. Call this after the rest of src is set. */
 int copy_files_take(const struct copy_settings *s, struct copy_source *src, struct dc_err *err);
-/* Set owner and modes of *spec. */
+/* Applies --owner, --file-mode and --directory-mode to *spec. */
 int copy_files_meta(const struct copy_settings *s, struct dc_fill_spec *spec,
                     struct dc_err *err);
 
-/* --- The word TARGET: what is there, and whether it may be overwritten --- */
+/* --- The TARGET argument, and whether it may be overwritten --- */
 
 struct copy_target {
     enum dc_target_kind kind;
-    char *path; /* malloc'ed; links are followed */
+    char *path; /* Owned, with symlinks resolved. */
 };
 
 /*
- * DC_BAD_INPUT: the command line is wrong; DC_DEVICE: what is there cannot be a target. *ret
- * ends in copy_target_done().
+ * Parses and checks TARGET. Fails with DC_BAD_INPUT for a usage error, and with DC_DEVICE if
+ * the path is unsuitable. Free *ret with copy_target_done().
  */
 int copy_target_take(const struct copy_settings *s, const struct copy_source *source,
                      struct copy_target *ret, struct dc_err *err);
-/* The confined child of a copy that was killed, and its ring, hold the target a moment longer than their parent. Waits 3 s at most. */
+/*
+ * Waits up to 3 s for the target to be released. After a copy is killed, its sandboxed child
+ * and io_uring hold the target a little longer.
+ */
 void copy_target_await(const struct copy_target *t);
-void copy_target_done(struct copy_target *t); /* a zeroed one is allowed */
+void copy_target_done(struct copy_target *t); /* Accepts a zeroed struct. */
 
-/* --- Options that do not go with one another, with SOURCE or with TARGET --- */
+/* --- Options that conflict with each other, with SOURCE or with TARGET --- */
 
 /*
- * DC_BAD_INPUT names the option and what it does not go with. target: NULL for a command that
- * has none.
+ * Fails with DC_BAD_INPUT if an option conflicts or does not apply. target is NULL for commands
+ * without one.
  */
 int copy_check_options(const struct copy_settings *s, const struct copy_source *source,
                        const struct copy_target *target, struct dc_err *err);
-/* The options of the rules, for tests: the i-th one's name; NULL behind the last. */
+/* For tests: returns the ith option name used in the conflict rules, or NULL after the last. */
 const char *copy_rules_option(size_t i);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/aws_settings.c - keys and addresses for S3 as its tools have them. */
+/* copy/aws_settings.c - reads S3 credentials and endpoints as the AWS CLI does. */
 #include "copy/aws_settings.h"
 
 #include <stdlib.h>
@@ -31,7 +31,7 @@ enum setting {
 };
 
 static const struct {
-    const char *variables[2]; /* the first that is set counts */
+    const char *variables[2]; /* The first one that is set wins. */
     const char *in_file;
 } names[SETTINGS] = {
     [KEY_ID] = {{"AWS_ACCESS_KEY_ID"}, "aws_access_key_id"},
@@ -83,7 +83,10 @@ static int set(struct copy_aws *aws, enum setting i, const char *value, struct d
     return 0;
 }
 
-/* [default] and [NAME] in one file, [profile NAME] in the other. */
+/*
+ * Matches the selected profile's section: [NAME] in the credentials file, [profile NAME] in the
+ * config file.
+ */
 static bool is_of_profile(const struct ini_entry *e)
 {
     const char *profile = copy_variable(get_profile_variable());
@@ -100,8 +103,9 @@ static bool is_endpoint_of_s3(const struct ini_entry *e)
 
 static int take_profile(struct copy_aws *aws, const struct ini_file *file, struct dc_err *err)
 {
-    const unsigned first = aws->key_id ? REGION : KEY_ID; /* never parts of two keys */
-    const char *nested = NULL; /* where plugins of the CLI have the endpoint */
+    /* Never mix credentials from two places. */
+    const unsigned first = aws->key_id ? REGION : KEY_ID;
+    const char *nested = NULL; /* CLI plugins nest the endpoint under "s3 =". */
 
     for (size_t n = 0; n < file->n; n++) {
         const struct ini_entry *e = &file->entries[n];
@@ -127,7 +131,10 @@ static const char *get_variable(enum setting i)
     return first ? first : copy_variable(names[i].variables[1]);
 }
 
-/* The endpoint there yields to the variables, and outranks that of the profile. */
+/*
+ * Reads the endpoint from the [services] section, which overrides the profile but not the
+ * environment.
+ */
 static int take_services(struct copy_aws *aws, const struct ini_file *file, struct dc_err *err)
 {
     bool exists = false;
@@ -214,12 +221,15 @@ int copy_aws_read(struct copy_aws *ret, struct dc_err *err)
     return 0;
 }
 
-/* "Sourcing credentials with an external process" in the user guide. */
+/*
+ * Runs a program and parses its credentials. See "Sourcing credentials with an external
+ * process" in the AWS CLI user guide.
+ */
 static int take_keys(struct copy_aws *aws, const struct dc_child *program, struct dc_err *err)
 {
     DC_AUTO(dc_child_output_done) struct dc_buf out = {0};
     dc_autojson json_t *answer = NULL;
-    struct dc_err ignored = {0}; /* it may show a part of the keys */
+    struct dc_err ignored = {0}; /* The parser's message might quote part of the keys. */
 
     if (dc_child_run(program, &out, err) != 0)
         return -1;
@@ -245,7 +255,7 @@ int copy_aws_ask_program(struct copy_aws *aws, struct dc_err *err)
         (char[]){"aws"},      (char[]){"configure"}, (char[]){"export-credentials"},
         (char[]){"--format"}, (char[]){"process"},   NULL};
 
-    /* Standard input may be the disk. */
+    /* Give the program an empty stdin, because ours may carry the disk image. */
     if (aws->role && take_keys(aws, &(struct dc_child){.args = cli, .input = ""}, err) != 0)
         return dc_wrap(err, "roles and single sign-on need \"aws configure "
                             "export-credentials\" of the AWS CLI 2");

@@ -1,28 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * copy/aws_settings.h - keys and addresses for S3 as its tools have them: variables of the environment, then
- * the profile in ~/.aws/credentials and ~/.aws/config. Sources: "Configuration and credential file settings" and
- * "Environment variables" in the AWS CLI's user guide. No metadata service is asked for credentials.
+ * copy/aws_settings.h - reads S3 credentials and endpoints as the AWS CLI does: from
+ * environment variables, then from the profile in ~/.aws/credentials and ~/.aws/config. The
+ * instance metadata service is not queried.
+ *
+ * See "Configuration and credential file settings" and "Environment variables" in the AWS CLI
+ * user guide.
  */
 #pragma once
 #include <stdbool.h>
 
 #include "decant/err.h"
 
-/* All malloc'ed; NULL: not set. */
+/* AWS settings. Each string is owned, or NULL if unset. */
 struct copy_aws {
     char *key_id, *secret, *token;
     char *region, *endpoint;
     char *process;     /* credential_process */
-    char *role;        /* what shows that keys come from a role or from single sign-on */
-    char *services;    /* the section that has the endpoints of the profile */
+    char *role;        /* Set if the credentials come from a role or single sign-on. */
+    char *services;    /* Name of the [services] section with the profile's endpoints. */
     char *no_endpoint; /* ignore_configured_endpoint_urls */
-    bool has_profile;  /* a file has it */
+    bool has_profile;  /* The profile was found in one of the files. */
 };
 
 int copy_aws_read(struct copy_aws *ret, struct dc_err *err);
-/* DC_NOT_FOUND: a variable names a profile that no file has. */
+/* Fails with DC_NOT_FOUND if the environment selects a profile that does not exist. */
 int copy_aws_check_profile(const struct copy_aws *aws, struct dc_err *err);
-/* It has no keys: get them from the program that the profile needs, if it needs one. -1: why it still has none. */
+/*
+ * Obtains missing keys from the AWS CLI or from credential_process, if the profile uses them.
+ * On failure, *err explains why there are no keys.
+ */
 int copy_aws_ask_program(struct copy_aws *aws, struct dc_err *err);
-void copy_aws_done(struct copy_aws *aws); /* a zeroed one is allowed; wipes the keys */
+/* Wipes the keys and frees the settings. Accepts a zeroed struct. */
+void copy_aws_done(struct copy_aws *aws);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/copy.c - decant copy, which runs one fill and watches it, and decant inspect. */
+/* copy/copy.c - the commands "decant copy" and "decant inspect". */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +17,7 @@
 #include "files/files_probe.h"
 #include "location/kinds.h"
 
-/* --- decant copy: one fill, watched --- */
+/* --- decant copy --- */
 
 struct copy {
     const struct copy_settings *s;
@@ -27,7 +27,7 @@ struct copy {
     struct dc_fill_spec spec;
     struct dc_loop *loop;
     struct copy_stop *stop;
-    struct dc_confined *fill; /* NULL: not started, or ended */
+    struct dc_confined *fill; /* NULL unless the copy is running. */
     struct copy_display display;
     struct copy_result result;
     char last_words[512];
@@ -136,7 +136,7 @@ static void run_copy(struct copy *c)
     c->result.seconds = (double)(dc_clock_ns() - begin) / (double)DC_NS_PER_S;
 }
 
-/* What the command line alone can be wrong about. */
+/* Validates the command line and builds the fill spec. */
 static int prepare_copy(struct copy *c, struct dc_err *err)
 {
     char checksum[DC_DIGEST_TEXT];
@@ -179,18 +179,17 @@ enum copy_exit copy_run_copy(const struct copy_settings *s,
     return code;
 }
 
-/* --- decant inspect: a look at the first bytes of a source --- */
+/* --- decant inspect --- */
 
-enum {
-    INSPECT_QUIET_MS = 4000
-}; /* a server that is well has sent the start of an image by then */
+/* Report waiting after this long. A healthy server has sent the start of an image by then. */
+enum { INSPECT_QUIET_MS = 4000 };
 
 struct inspect {
     const char *name;
     struct dc_loop_timer quiet;
     struct dc_loop *loop;
     struct copy_stop *stop;
-    struct dc_confined *probe; /* NULL: not started, or ended */
+    struct dc_confined *probe; /* NULL unless the probe is running. */
     struct dc_source_info info;
     struct dc_err err;
 };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/exit_codes.c - which failure exits with which code. */
+/* copy/exit_codes.c - maps errors to exit codes. */
 #include "copy/exit_codes.h"
 
 enum copy_exit copy_exit_of(const struct dc_err *err, const char *format)
@@ -7,7 +7,7 @@ enum copy_exit copy_exit_of(const struct dc_err *err, const char *format)
     switch (err->kind) {
     case DC_OK:
         return COPY_EXIT_OK;
-    case DC_BAD_INPUT: /* before anything was read: the request; after: what was read */
+    case DC_BAD_INPUT: /* Blame the image only if its format was already detected. */
     case DC_UNSUPPORTED:
         return format[0] ? COPY_EXIT_IMAGE : COPY_EXIT_SOURCE;
     case DC_NOT_FOUND:
@@ -28,9 +28,9 @@ enum copy_exit copy_exit_of(const struct dc_err *err, const char *format)
         return COPY_EXIT_TARGET;
     case DC_CANCELLED:
         return COPY_EXIT_INTERRUPTED;
-    case DC_PRECONDITION: /* a journal that is not of this copy */
+    case DC_PRECONDITION: /* The journal belongs to another copy. */
         return COPY_EXIT_USAGE;
-    case DC_EXHAUSTED: /* without an errno: the image needs more than is allowed */
+    case DC_EXHAUSTED: /* Without an errno, the image exceeds a resource limit. */
         return format[0] && err->sys == 0 ? COPY_EXIT_IMAGE : COPY_EXIT_INTERNAL;
     case DC_NO_MEMORY:
     case DC_FENCED:

@@ -3,7 +3,10 @@
 #pragma once
 #include "decant/err.h"
 
-/* Name, code, name in JSON, and what the manual says. 1 is never used: shells and tools are. */
+/*
+ * Columns: identifier, exit code, name in JSON output, and manual text. Code 1 is unused
+ * because shells and other tools use it.
+ */
 #define COPY_EXITS(X)                                                                        \
     X(OK, 0, "ok",                                                                           \
       "Success: the target is complete and flushed, the inspected source can be copied, or " \
@@ -35,7 +38,10 @@ enum copy_exit {
 #undef X
 };
 
-/* What a failure exits with. format: of the source, "" while it is not known. */
+/*
+ * Maps an error to an exit code. `format` is the source's format, or "" if it was not detected
+ * yet.
+ */
 enum copy_exit copy_exit_of(const struct dc_err *err, const char *format);
-/* "ok", "usage", ...: for the JSON result. Static. */
+/* Returns the static name used in JSON output, such as "ok" or "usage". */
 const char *copy_exit_name(enum copy_exit code);

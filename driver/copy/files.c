@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/files.c - a SOURCE that is a tree of files, and the options that go with it. */
+/* copy/files.c - command-line handling for sources that are trees of files. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,7 +27,10 @@ bool copy_wants_files(const struct copy_settings *s)
            (dc_object_url_is(s->source) && dc_ends_with(s->source, "/"));
 }
 
-/* Where "hf auth login" keeps it. Source: constants.py of huggingface_hub. *ret NULL: none. */
+/*
+ * Reads HF_TOKEN, or the token stored by "hf auth login" (see constants.py in huggingface_hub).
+ * *ret is NULL if there is none.
+ */
 static int read_hub_token(char **ret, struct dc_err *err)
 {
     static const char *const places[][2] = {{"HF_TOKEN_PATH", ""},

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/option_checks.c - options that do not go with one another, with SOURCE or with TARGET. */
+/*
+ * copy/option_checks.c - rejects options that conflict with each other, with SOURCE or with
+ * TARGET.
+ */
 #include "copy/arguments.h"
 
 #include "base/num.h"
 #include "files/file_options.h"
 #include "location/kinds.h"
 
-/* What a command line is about. */
+/* Properties of SOURCE and TARGET that determine which options apply. */
 enum {
     WEB = 1 << 0,
     LOCAL = 1 << 1,
@@ -31,7 +34,7 @@ enum {
 
 static const struct {
     unsigned trait;
-    bool source; /* of SOURCE, else of TARGET */
+    bool source; /* True for a property of SOURCE, false for one of TARGET. */
     const char *is;
 } traits[] = {
     {FILES | MANY_FILES, true, "is a tree of files"},
@@ -102,7 +105,8 @@ static const struct {
 };
 
 static const struct {
-    const char *option, *with; /* with: needed, or not allowed, beside option */
+    /* `option` requires `with` if `needed` is set, and otherwise conflicts with it. */
+    const char *option, *with;
     bool needed;
     const char *because;
 } pairs[] = {
@@ -136,7 +140,9 @@ static unsigned traits_of(const struct copy_source *source, const struct copy_ta
            (target && target->kind == DC_TARGET_DIRECTORY ? 0 : IMAGE);
 }
 
-/* clash: of what the option does not go with, what is there. */
+/*
+ * Reports that rule i is violated. `clash` holds the properties that conflict with the option.
+ */
 static int rule_broken(const struct copy_settings *s, const struct copy_source *source,
                        size_t i, unsigned clash, struct dc_err *err)
 {

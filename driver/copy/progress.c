@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/progress.c - how far a copy is: in numbers and words, and on standard error. */
+/* copy/progress.c - computes and displays the progress of a copy. */
 #include "copy/progress.h"
 
 #include <inttypes.h>
@@ -10,18 +10,18 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 
-/* --- How far a copy is, in numbers and words --- */
+/* --- Calculation and formatting --- */
 
 enum {
     MIN_COLUMNS = 20,
-    BAR_MIN = 5, /* a shorter bar tells nothing */
+    BAR_MIN = 5, /* A shorter bar would be meaningless. */
     BAR_MAX = 40,
     ETA_MAX_S = 360000, /* 100 hours */
     OF_MAX = 80,
-    TAIL_MAX = 256, /* what stands behind the bar */
+    TAIL_MAX = 256, /* Buffer size for the text after the bar. */
 };
 
-/* What is written, or read back, in this run. */
+/* Returns the bytes written or verified in this run. */
 static uint64_t volume_done(const struct dc_fill_progress *p)
 {
     if (p->state == DC_FILL_VERIFYING)
@@ -47,7 +47,7 @@ void copy_rate_add(struct copy_rate *r, uint64_t now_ns, const struct dc_fill_pr
     r->n += !soon;
 }
 
-/* Of the source, or of the volume. */
+/* Computes the average read rate if `source` is set, otherwise the write rate. */
 static bool rate_of(const struct copy_rate *r, bool source, double *ret)
 {
     unsigned newest = (r->n + COPY_RATE_SAMPLES - 1) % COPY_RATE_SAMPLES;
@@ -67,7 +67,7 @@ bool copy_rate_get(const struct copy_rate *r, double *ret_bytes_per_s)
     return rate_of(r, false, ret_bytes_per_s);
 }
 
-/* A target's padding and tail are written as well, but are not of the image. */
+/* Returns the image bytes done, excluding the padding and zeros written after the image. */
 static uint64_t image_done(const struct dc_fill_progress *p)
 {
     uint64_t done = p->state == DC_FILL_VERIFYING ? p->verified : p->written;
@@ -75,7 +75,7 @@ static uint64_t image_done(const struct dc_fill_progress *p)
     return p->image > 0 ? DC_MIN(done, p->image) : done;
 }
 
-/* How much of how much there is; all 0: not known. */
+/* Progress as `done` out of `all` bytes. `all` is 0 if unknown. */
 struct measure {
     uint64_t done, all;
     bool source;
@@ -129,8 +129,9 @@ const char *copy_time_text(uint64_t seconds, char ret[COPY_TIME_TEXT])
 }
 
 /*
- * " of 3.00 GiB"; where only the source is known: ", 20.0 MiB of 1.00 GiB read"; "". A slow source
- * takes minutes for the first write: until then ", 12.0 KiB read" shows that it lives.
+ * Formats the total: " of 3.00 GiB", or ", 20.0 MiB of 1.00 GiB read" if only the source size
+ * is known. Until the first write, which can take minutes with a slow source, adds the bytes
+ * read to show activity.
  */
 static void of_text(const struct dc_fill_progress *p, char ret[OF_MAX])
 {
@@ -148,7 +149,7 @@ static void of_text(const struct dc_fill_progress *p, char ret[OF_MAX])
         (void)snprintf(ret, OF_MAX, " of %s", dc_size_text(m.all, all));
 }
 
-/* "1.20 GiB of 3.00 GiB  512.0 MiB/s  ETA 0:03" */
+/* Formats the text after the bar, such as "1.20 GiB of 3.00 GiB  512.0 MiB/s  ETA 0:03". */
 static void tail_text(const struct dc_fill_progress *p, const struct copy_rate *r, bool ended,
                       char ret[TAIL_MAX])
 {
@@ -188,7 +189,8 @@ void copy_bar_text(const struct dc_fill_progress *p, const struct copy_rate *r, 
     if (p->state == DC_FILL_OPENING && !ended) {
         char read[DC_SIZE_TEXT];
 
-        if (p->image > 0 && p->pulled > 0) /* its size is known: these are a qcow2's tables */
+        /* The image size is known, so this data must be its metadata tables. */
+        if (p->image > 0 && p->pulled > 0)
             (void)snprintf(ret, room + 1, "reading the tables of the image, %s",
                            dc_size_text(p->pulled, read));
         else if (p->pulled > 0)
@@ -270,7 +272,7 @@ static void display_bar(struct copy_display *d, bool ended)
     char line[COPY_LINE];
 
     copy_bar_text(&d->last, &d->rate, ended, terminal_columns(), line);
-    fprintf(stderr, "\r%s\033[K", line); /* the rest of the line is cleared */
+    fprintf(stderr, "\r%s\033[K", line); /* ESC [K clears the rest of the line. */
     fflush(stderr);
     d->drawn = true;
 }
@@ -293,7 +295,7 @@ static void display_draw(struct copy_display *d, bool ended)
         display_json(d, ended);
 }
 
-/* By our own clock: a source that is silent must be seen to be silent. */
+/* Redraws on a timer rather than on progress events, so that a stalled source is visible. */
 static void display_tick(struct dc_loop_timer *t)
 {
     struct copy_display *d = dc_container_of(t, struct copy_display, tick);
@@ -319,7 +321,7 @@ void copy_display_take(struct copy_display *d, const struct dc_fill_progress *p)
     if (p->restarted && !d->last.restarted && d->mode == COPY_PROGRESS_BAR)
         fprintf(stderr,
                 "\r\033[Kdecant: the target or the source has changed: starting over\n");
-    /* Said in every mode: who sees nothing happen should know why. */
+    /* Explain a wait even if progress is turned off. JSON output has its own field for this. */
     if (p->waits[0] && strcmp(p->waits, d->last.waits) != 0 && d->mode != COPY_PROGRESS_JSON)
         fprintf(stderr, "%sdecant: waiting: %s\n", d->drawn ? "\r\033[K" : "", p->waits);
     d->last = *p;

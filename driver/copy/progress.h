@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/progress.h - how far a copy is: in numbers and words, and on standard error. */
+/* copy/progress.h - computes and displays the progress of a copy. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -10,59 +10,63 @@
 #include "decant/fill.h"
 #include "net/loop.h"
 
-/* --- How far a copy is, in numbers and words. Pure: time is handed in --- */
+/* --- Calculation and formatting. The caller supplies the time. --- */
 
-/* Bytes per second over the last seconds: enough samples to be steady, few enough to follow. */
+/* Samples in the moving average of the transfer rate: enough to be steady, yet responsive. */
 #define COPY_RATE_SAMPLES 16
 struct copy_rate {
     struct {
-        uint64_t ns, volume, source; /* bytes: written, or read back; pulled */
+        /* `volume` counts bytes written or verified, and `source` bytes read. */
+        uint64_t ns, volume, source;
     } sample[COPY_RATE_SAMPLES];
-    unsigned n;     /* taken in all; the newest stands at (n - 1) % COPY_RATE_SAMPLES */
-    bool verifying; /* what volume counts */
+    unsigned n;     /* Total samples taken. The newest is at (n - 1) % COPY_RATE_SAMPLES. */
+    bool verifying; /* The samples count verified rather than written bytes. */
 };
 
 /*
- * So far at now_ns. Samples closer than a quarter of a second replace each other; what an
- * earlier run has left is no speed of this one; reading back counts from the start.
+ * Adds a sample, replacing the last one if samples are under 250 ms apart. Resumed data does
+ * not count. The average restarts when verification begins.
  */
 void copy_rate_add(struct copy_rate *r, uint64_t now_ns, const struct dc_fill_progress *p);
-/* Of the volume. False while nothing can be said. */
+/* Gets the write or verification rate. Returns false if there are too few samples. */
 bool copy_rate_get(const struct copy_rate *r, double *ret_bytes_per_s);
 
 /*
- * 0..100, and 100 only when `ended` well: of the image where its size is known, else of the
- * source. -1: neither is known.
+ * Returns the percentage done, based on the image size or else the source size, or -1 if
+ * neither is known. Returns 100 only if `ended` reports success.
  */
 int copy_percent(const struct dc_fill_progress *p, bool ended);
-/* Whole seconds until that percentage is 100; false: not known, or more than 100 hours. */
+/* Estimates the remaining seconds. Returns false if that is unknown or above 100 hours. */
 bool copy_eta(const struct dc_fill_progress *p, const struct copy_rate *r, uint64_t *ret_s);
 
 #define COPY_TIME_TEXT 24
-/* "0:07", "1:02:03" */
+/* Formats a duration as "0:07" or "1:02:03". Returns ret. */
 const char *copy_time_text(uint64_t seconds, char ret[COPY_TIME_TEXT]);
 
 #define COPY_LINE 512
-/* One line for a terminal of so many columns, without a line end. */
+/* Formats the progress bar for a terminal of the given width, without a newline. */
 void copy_bar_text(const struct dc_fill_progress *p, const struct copy_rate *r, bool ended,
                    unsigned columns, char ret[COPY_LINE]);
-/* The same as an object; null for what is not known. NULL: out of memory. */
+/*
+ * Returns the progress as a JSON object, with null for unknown values, or NULL if out of
+ * memory.
+ */
 json_t *copy_progress_json(const struct dc_fill_progress *p, const struct copy_rate *r,
                            bool ended);
 
 /* --- Progress on standard error: a bar, JSON lines, or nothing --- */
 
 struct copy_display {
-    enum copy_progress mode; /* never AUTO once open */
+    enum copy_progress mode; /* copy_display_open() resolves COPY_PROGRESS_AUTO. */
     struct dc_loop *loop;
     struct dc_loop_timer tick;
     struct dc_fill_progress last;
     struct copy_rate rate;
-    bool drawn; /* a bar stands on the line */
+    bool drawn; /* The current terminal line shows a bar. */
 };
 
 void copy_display_open(struct copy_display *d, struct dc_loop *loop, enum copy_progress mode);
-/* Keep what is to be shown next. */
+/* Stores the progress for the next redraw. */
 void copy_display_take(struct copy_display *d, const struct dc_fill_progress *p);
-/* Show the last of it and leave the line. ended: well. */
+/* Shows the final state and ends the line. `ended` means success. */
 void copy_display_close(struct copy_display *d, bool ended);

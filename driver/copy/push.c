@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/push.c - decant push: a disk to a server that stores it. */
+/* copy/push.c - "decant push", which stores a disk in a bucket, directory or registry. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -30,21 +30,22 @@
 #include "store/directory/directory.h"
 
 /*
- * In which format decant push stores DISK, by what that holds and by the name in URL.
+ * The storage format depends on DISK's contents and on the URL's extension.
  *
- * A push reads bytes and converts no image. An image can be stored as it is, or compressed, because a reader finds it
- * in there again. In a qcow2 image it would be taken for the disk.
+ * A push treats DISK as raw bytes and never converts images. An image may be stored unchanged
+ * or compressed, because an import detects it again. If it were wrapped in qcow2, an import
+ * would mistake the image file for the raw disk.
  */
 
 #define CONVERT "convert it to a raw disk with \"decant copy DISK disk.img\", and push that"
 #define AS_DISK "If it is a raw disk that only looks so, add --raw-disk"
 
-/* --- What DISK holds --- */
+/* --- Probing DISK --- */
 
 struct content {
     struct dc_loop *loop;
-    struct dc_source_info info; /* format "raw" also for a directory */
-    struct dc_err err;          /* why decant copy would not read it */
+    struct dc_source_info info; /* The format is also "raw" for a directory. */
+    struct dc_err err;          /* The error that decant copy would report for DISK. */
     bool device;
 };
 
@@ -57,7 +58,10 @@ static void on_probed(void *arg, const struct dc_source_info *info, const struct
     dc_loop_stop(c->loop);
 }
 
-/* What is missing, empty or no file is left to the push, which says so. */
+/*
+ * Detects DISK's format. Skips anything but a block device or non-empty file, leaving any error
+ * to the push.
+ */
 static int probe_disk(const char *path, struct content *c, struct dc_err *err)
 {
     const struct dc_source_spec spec = {.kind = DC_SOURCE_FILE, .url = path};
@@ -74,7 +78,7 @@ static int probe_disk(const char *path, struct content *c, struct dc_err *err)
         dc_probe_start(c->loop, &spec, &events, &probe, err) == 0)
         (void)dc_loop_run(c->loop, err);
     dc_loop_free(c->loop);
-    if (err->kind == DC_OK && !c->info.format[0]) /* not a byte could be read */
+    if (err->kind == DC_OK && !c->info.format[0]) /* Nothing could be read at all. */
         return dc_fail(err, DC_DEVICE, 0, "DISK %s: %s", path, c->err.msg);
     return err->kind == DC_OK ? 0 : -1;
 }
@@ -89,7 +93,7 @@ static bool is_raw(const struct content *c)
     return is_format(c, "raw") && c->err.kind == DC_OK;
 }
 
-/* --- What the name says --- */
+/* --- File name extensions --- */
 
 static const char *const export_names[] = {
     [COPY_FILE_RAW] = "raw",         [COPY_FILE_QCOW2] = "qcow2", [COPY_FILE_GZIP] = "gzip",
@@ -97,9 +101,12 @@ static const char *const export_names[] = {
     [COPY_FILE_TAR_ZST] = "tar.zst",
 };
 
-/* The first that fits counts. AUTO: push does not write it. */
+/*
+ * Known extensions. The first match wins. COPY_FILE_AUTO marks formats that push cannot write.
+ */
 static const struct ending {
-    const char *text, *magic; /* as a probe calls what has such a name */
+    /* The extension, and the format name that a probe reports for such files. */
+    const char *text, *magic;
     enum copy_file_format format;
 } endings[] = {
     {".tar.gz", "", COPY_FILE_TAR_GZ},  {".tar.zst", "", COPY_FILE_TAR_ZST},
@@ -142,7 +149,7 @@ static bool is_push_to_chain(const struct copy_settings *s)
     return !is_push_to_registry(s) && dc_chain_is_index(s->target);
 }
 
-/* --- Both --- */
+/* --- Choosing the format --- */
 
 static int choose_by_url(const struct copy_settings *s, const struct content *c, unsigned *ret,
                          struct dc_err *err)
@@ -166,7 +173,7 @@ static int choose_by_url(const struct copy_settings *s, const struct content *c,
     return 0;
 }
 
-/* Of what is no raw disk: would a reader get the disk that it holds? */
+/* For a DISK that is not raw, checks that an import would get back the disk inside it. */
 static int check_content(const struct copy_settings *s, const struct content *c,
                          unsigned format, struct dc_err *err)
 {
@@ -183,7 +190,8 @@ static int check_content(const struct copy_settings *s, const struct content *c,
             err, DC_BAD_INPUT, 0,
             "%s is a qcow2 image already; use --format raw, which stores it as it is. " AS_DISK,
             s->source);
-    if (c->device) /* its user decides what it begins with */
+    /* A guest controls a device's first bytes, so do not trust the detected format. */
+    if (c->device)
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "the device %s begins like %s data; to store the disk in that, " CONVERT
                        ". " AS_DISK,
@@ -197,8 +205,9 @@ static int check_content(const struct copy_settings *s, const struct content *c,
 }
 
 /*
- * Reads the head of DISK, and sets format, content and disk_name. *ret_lookalike: it is stored in a way that only
- * comes back unchanged with a stated compression. DC_BAD_INPUT: the disk would not come back, or the name would mislead.
+ * Probes DISK and sets the spec's format, content and disk_name. *ret_lookalike means that
+ * restoring it unchanged will require --compression. Fails with DC_BAD_INPUT if the disk could
+ * not be restored or the URL's extension would be misleading.
  */
 static int choose_push_format(const struct copy_settings *s, struct dc_push_spec *spec,
                               bool *ret_lookalike, struct dc_err *err)
@@ -237,23 +246,24 @@ static int choose_push_format(const struct copy_settings *s, struct dc_push_spec
 
 struct command {
     const struct copy_settings *s;
-    struct copy_settings as_source; /* `to` points into it */
-    struct copy_source to;          /* logs in as for a source */
+    /* The settings with URL as the source. `to` points into them. */
+    struct copy_settings as_source;
+    struct copy_source to; /* The destination, parsed and authenticated like a source. */
     struct dc_loop *loop;
     struct copy_display display;
     struct dc_fill_progress shown;
     bool interrupted;
-    bool lookalike; /* see choose_push_format() */
+    bool lookalike; /* DISK resembles another format, so restoring it needs --compression. */
 };
 
-/* --- What is wanted --- */
+/* --- Arguments --- */
 
 static int take_lock(const struct copy_settings *s, struct dc_object_lock *ret,
                      struct dc_err *err)
 {
     static const char units[] = "smhd";
     static const int64_t seconds[] = {1, 60, 3600, 86400};
-    const int64_t most_s = INT64_C(36500) * 86400; /* as Amazon has it */
+    const int64_t most_s = INT64_C(36500) * 86400; /* AWS limits retention to 100 years. */
 
     if (!s->lock_for)
         return s->lock_mode ? dc_fail(err, DC_BAD_INPUT, 0, "--lock-mode needs --lock-for") : 0;
@@ -274,7 +284,7 @@ static int take_lock(const struct copy_settings *s, struct dc_object_lock *ret,
     return 0;
 }
 
-/* Whether a push to the object `target` may write the object `name` beside it. */
+/* Returns whether a push to `target` may write the object `name` in the same directory. */
 static bool writes_object(const char *target, const char *name)
 {
     const size_t len = (size_t)dc_blocks_volume_len(name);
@@ -291,7 +301,10 @@ static bool is_same_file(const char *one, const char *other)
            a.st_ino == b.st_ino;
 }
 
-/* Directories are compared by inode, as they may be mounted in several places. */
+/*
+ * Rejects a local target that would overwrite the source or lie inside it. Compares inodes,
+ * since a directory may be mounted in several places.
+ */
 static int check_overlap(const struct dc_push_spec *spec, struct dc_err *err)
 {
     DC_AUTO(dc_store_close) struct dc_store *store = NULL;
@@ -299,7 +312,7 @@ static int check_overlap(const struct dc_push_spec *spec, struct dc_err *err)
 
     if (!source || dc_store_open(&(struct dc_store_access){.spec = &spec->to}, &store,
                                  &(struct dc_err){0}) != 0)
-        return 0; /* the push reports it */
+        return 0; /* The push itself will report this error. */
     const char *name = strrchr(source, '/') + 1;
     dc_autofree char *path = dc_asprintf("%s%s", store->path, name);
     if (!path)
@@ -350,7 +363,7 @@ static int take_words(struct command *c, struct dc_push_spec *spec, struct dc_er
     return dc_directory_is_named(c->s->target) ? check_overlap(spec, err) : 0;
 }
 
-/* --- While it runs --- */
+/* --- Running the push --- */
 
 static void on_stop(void *arg)
 {
@@ -403,9 +416,12 @@ static int run_push(struct command *c, struct dc_push_spec *spec, struct dc_push
     return rc;
 }
 
-/* --- What is said of it --- */
+/* --- Reporting the result --- */
 
-/* Unlike in a copy, a server is the target, and a device the source. */
+/*
+ * Maps an error to an exit code. Unlike in a copy, the server is the target and the device is
+ * the source.
+ */
 static enum copy_exit exit_of(const struct dc_err *err)
 {
     enum copy_exit code = copy_exit_of(err, "raw");

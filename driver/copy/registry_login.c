@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * copy/registry_login.c - the login that docker, podman, skopeo or oras has kept for a registry.
+ * copy/registry_login.c - finds the registry credentials stored by docker, podman, skopeo or
+ * oras.
  *
- * Files and their order: containers-auth.json(5). Helpers: "Credential helper protocol" in the reference of docker login.
+ * See containers-auth.json(5) for the files and their order, and "Credential helper protocol"
+ * in the docker login reference.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -23,7 +25,7 @@
 static int take_answer(const struct dc_buf *out, struct copy_source *src, struct dc_err *err)
 {
     dc_autojson json_t *answer = NULL;
-    struct dc_err ignored = {0}; /* it may show a part of the text */
+    struct dc_err ignored = {0}; /* The parser's message might quote a secret. */
 
     (void)dc_json_parse(out->data ? out->data : "", out->len, &answer, &ignored);
     const char *user = dc_json_text_or_empty(answer, "Username");
@@ -56,7 +58,10 @@ static int ask_helper(const char *helper, const char *server, struct copy_source
     return 0;
 }
 
-/* The store of all logins is asked only for a registry that the file names: it may want a passphrase. */
+/*
+ * Looks up an image's credentials in one configuration. credsStore is only queried for
+ * registries listed in the file, because it may prompt for a passphrase.
+ */
 static int take_login(const json_t *config, const struct dc_reference *image,
                       struct copy_source *src, struct dc_err *err)
 {
@@ -79,11 +84,14 @@ static int take_login(const json_t *config, const struct dc_reference *image,
     return dc_docker_config_pair(entry, &src->user, &src->password, err);
 }
 
-/* A file that is not there, or has no login for the image, leaves src as it is. */
+/*
+ * Reads credentials from one file. Leaves src unchanged if the file is missing or has none for
+ * the image.
+ */
 static int read_login(const char *path, const struct dc_reference *image,
                       struct copy_source *src, struct dc_err *err)
 {
-    dc_autofree char *real = realpath(path, NULL); /* those of Secrets are links */
+    dc_autofree char *real = realpath(path, NULL); /* Files in mounted Secrets are symlinks. */
     DC_AUTO(dc_secret_free) char *text = NULL;
     dc_autojson json_t *config = NULL;
 
@@ -95,11 +103,11 @@ static int read_login(const char *path, const struct dc_reference *image,
         return -1;
     if (!text || dc_json_parse(text, strlen(text), &config, err) == 0)
         return take_login(config, image, src, err);
-    dc_err_clear(err); /* it may show a part of the text */
+    dc_err_clear(err); /* The parser's message might quote a secret. */
     return dc_fail(err, DC_BAD_INPUT, 0, "it is not JSON");
 }
 
-/* From malloc; NULL: the variable is not set. */
+/* Returns the variable's value with `below` appended, malloc'ed, or NULL if it is unset. */
 static char *make_path(const char *variable, const char *below)
 {
     const char *value = getenv(variable);

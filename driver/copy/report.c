@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/report.c - what a command prints at its end: the result, or why it failed. */
+/* copy/report.c - prints a command's final result or error. */
 #include "copy/report.h"
 
 #include <errno.h>
@@ -14,7 +14,10 @@
 
 /* --- Lines for a terminal --- */
 
-/* C0 and DEL, and in UTF-8 the C1 ones, U+0080 to U+009F, which some terminals obey as well. */
+/*
+ * Matches C0 controls, DEL, and the UTF-8 C1 controls (U+0080 to U+009F) that some terminals
+ * also interpret.
+ */
 static bool is_control(const unsigned char *c)
 {
     return c[0] < 0x20 || c[0] == 0x7f || (c[0] == 0xc2 && c[1] >= 0x80 && c[1] < 0xa0);
@@ -45,7 +48,7 @@ void copy_line(FILE *out, const char *fmt, ...)
     (void)fputc('\n', out);
 }
 
-/* --- What standard output tells at the end --- */
+/* --- Results --- */
 
 struct copy_bytes copy_bytes_of(const struct dc_fill_progress *p, enum dc_target_kind kind)
 {
@@ -57,7 +60,6 @@ struct copy_bytes copy_bytes_of(const struct dc_fill_progress *p, enum dc_target
     return b;
 }
 
-/* What was written has to have got there. */
 bool copy_flush_stdout(void)
 {
     errno = 0;
@@ -107,7 +109,10 @@ json_t *copy_error_json(const struct dc_err *err, enum copy_exit code)
 
 /* --- copy --- */
 
-/* The one that was asked for: it is that or a failure. NULL: whatever could be used. */
+/*
+ * Returns the I/O engine requested with --engine, or NULL for auto. An explicit choice never
+ * falls back.
+ */
 static const char *engine_of(const struct copy_settings *s)
 {
     static const char *const names[] = {
@@ -189,8 +194,8 @@ static void print_complaint(const struct copy_result *r)
     const struct dc_fill_progress *p = &r->progress;
 
     copy_line(stderr, "decant: %s", r->err.kind == DC_CANCELLED ? "interrupted" : r->err.msg);
-    if (p->resumable &&
-        r->code != COPY_EXIT_USAGE) /* a journal of another copy is none of ours */
+    /* Another copy's journal cannot be resumed. */
+    if (p->resumable && r->code != COPY_EXIT_USAGE)
         copy_line(stderr, "decant: " GO_ON, r->s->target);
     else if (p->touched)
         copy_line(stderr, "decant: " INCOMPLETE, r->s->target);
@@ -211,7 +216,7 @@ bool copy_report_copy(const struct copy_result *r)
 
 /* --- inspect --- */
 
-/* null where it does not apply: a boolean or a number of an image that has no header. */
+/* Returns the image header's details, or JSON null if the format has no header. */
 static json_t *image_json(const struct dc_image_info *i)
 {
     if (i->version == 0)
@@ -265,7 +270,9 @@ static void size_row(const char *name, uint64_t bytes)
     print_row(name, line);
 }
 
-/* Other formats than qcow2 have a header with less in it: rows where there is something to say. */
+/*
+ * Prints the image header's details. Unless `all` is set (for qcow2), empty rows are omitted.
+ */
 static void image_rows(const struct dc_image_info *i, bool all)
 {
     char number[32];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/report.h - what a command prints at its end: the result, or why it failed. */
+/* copy/report.h - prints a command's final result or error. */
 #pragma once
 #include <stdio.h>
 
@@ -8,54 +8,63 @@
 #include "copy/options.h"
 #include "decant/fill.h"
 
-/* --- Lines for a terminal, with names in them that anybody may have chosen --- */
+/* --- Printing untrusted names safely --- */
 
 /*
- * Print one line, and its end. Control characters in it, line breaks too, are shown as \x1b: the name of
- * a file or an entry must neither move the cursor nor pass for another message.
+ * Prints a line and a newline. Control characters, including line breaks, are escaped as in
+ * \x1b, so that a file name cannot move the cursor or fake another message.
  */
 void copy_line(FILE *out, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-/* --- What standard output tells at the end, and standard error when it went wrong --- */
+/* --- Results on stdout, errors on stderr --- */
 
 struct copy_result {
     const struct copy_settings *s;
-    const char *source; /* for people */
+    const char *source; /* Display name. */
     enum dc_target_kind kind;
     struct dc_fill_progress progress;
-    unsigned connections; /* at once, at most */
+    unsigned connections; /* Peak number of simultaneous connections. */
     double seconds;
     struct dc_err err;
     enum copy_exit code;
 };
 
-/* Bytes of the image that are data, zeros and durable: without the padding of the last block. */
+/* Byte counts for the report, excluding the padding of a file's last block. */
 struct copy_bytes {
     uint64_t data, zero, durable;
 };
 struct copy_bytes copy_bytes_of(const struct dc_fill_progress *p, enum dc_target_kind kind);
 
-/* What a process says that ends without waiting for its copy. */
+/* Formats the message to print if the process exits without waiting for the copy to stop. */
 void copy_report_last_words(const char *target, bool journal, char *ret, size_t len);
-/* False: standard output cannot be written. */
+/* Prints the result of a copy. Returns false if stdout cannot be written. */
 bool copy_report_copy(const struct copy_result *r);
-/* err: that the source cannot be copied, or looked at; info->format is "" then. */
+/*
+ * Prints the result of an inspection. err is why the source cannot be copied or, if
+ * info->format is "", why it could not be inspected.
+ */
 bool copy_report_inspect(const char *source, const struct dc_source_info *info,
                          const struct dc_err *err, enum copy_exit code,
                          enum copy_output output);
 
-/* The two results as objects; NULL: out of memory. */
+/* Return the result of copy or inspect as a JSON object, or NULL if out of memory. */
 json_t *copy_result_json(const struct copy_result *r);
 json_t *copy_inspect_json(const char *source, const struct dc_source_info *info,
                           const struct dc_err *err, enum copy_exit code);
 
 /* --- For results of other commands --- */
 
-/* What was written has to have got there. False: told on standard error. */
+/* Flushes stdout. On a write error, reports it on stderr and returns false. */
 bool copy_flush_stdout(void);
-/* One line; takes made, where NULL is out of memory. */
+/*
+ * Prints `made` and steals its reference. NULL is reported as out of memory. Returns false on
+ * failure.
+ */
 bool copy_print_json(json_t *made);
-/* Replace the format of copy_print_json(). The function returns whole lines, from malloc. */
+/*
+ * Sets the formatter that copy_print_json() uses. It must return malloc'ed text that ends with
+ * a newline.
+ */
 void copy_set_json_formatter(char *(*format)(const json_t *value));
-json_t *copy_text_json(const char *text); /* null for "" and NULL */
+json_t *copy_text_json(const char *text); /* Returns JSON null for "" and NULL. */
 json_t *copy_error_json(const struct dc_err *err, enum copy_exit code);

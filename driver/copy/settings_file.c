@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/settings_file.c - reads such a file, and cuts it into its settings. */
+/* copy/settings_file.c - reads environment variables and parses INI files. */
 #include "copy/settings_file.h"
 #include "base/num.h"
 #include "base/text/plain_text.h"
@@ -13,7 +13,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define FILE_MAX (4 * DC_MIB) /* some 20,000 profiles */
+#define FILE_MAX (4 * DC_MIB) /* Enough for about 20,000 profiles. */
 #define BLANKS   " \t\r\n"
 
 const char *copy_variable(const char *name)
@@ -59,7 +59,10 @@ int copy_settings_read(const char *path, char **ret, struct dc_err *err)
                    ? 0
                    : dc_fail(err, DC_BAD_INPUT, errno, "%s", path);
     const size_t len = fread(bytes, 1, FILE_MAX + 1, file);
-    /* Docker makes a directory where it is to mount a file that is missing. */
+    /*
+     * Treat a directory as an empty file. Docker creates one when asked to mount a missing
+     * file.
+     */
     const int failure = ferror(file) && errno != EISDIR ? errno : 0;
     (void)fclose(file);
     *ret = len <= FILE_MAX && failure == 0 ? malloc(DC_PLAIN_TEXT_ROOM(len)) : NULL;
@@ -77,8 +80,8 @@ int copy_settings_read(const char *path, char **ret, struct dc_err *err)
 
 struct ini_place {
     const char *section;
-    const char *parent; /* the last name without a value */
-    size_t indent;      /* of that name; SIZE_MAX: none is open */
+    const char *parent; /* The last setting without a value, which may have nested settings. */
+    size_t indent;      /* Indentation of `parent`, or SIZE_MAX if nothing can be nested. */
 };
 
 static struct ini_entry cut_line(struct ini_place *at, char *line, size_t indent)

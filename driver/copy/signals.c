@@ -13,11 +13,11 @@
 #include "base/time/clock.h"
 #include "copy/exit_codes.h"
 
-/* What copy_stop_end() sends to the thread, and to it alone. */
+/* copy_stop_end() sends this signal to the signal thread to make it exit. */
 #define END_SIGNAL SIGUSR1
 
 struct copy_stop {
-    struct dc_loop_work work; /* posted once */
+    struct dc_loop_work work; /* Posted to the loop on the first signal. */
     struct dc_loop *loop;
     void (*asked)(void *arg);
     void *arg;
@@ -33,7 +33,9 @@ static void stop_asked(struct dc_loop_work *w)
     s->asked(s->arg);
 }
 
-/* Wait for a signal for us; the end of the copy answers END_SIGNAL, the grace's end -1. */
+/*
+ * Waits for a signal and returns it. With `graced`, returns -1 when the grace period expires.
+ */
 static int stop_wait(const struct copy_stop *s, bool graced)
 {
     const struct timespec grace = {.tv_nsec = COPY_GRACE_MS * (long)DC_NS_PER_MS};
@@ -44,7 +46,7 @@ static int stop_wait(const struct copy_stop *s, bool graced)
             graced ? sigtimedwait(&s->signals, &info, &grace) : sigwaitinfo(&s->signals, &info);
 
         if (got == END_SIGNAL && info.si_pid != getpid())
-            continue; /* somebody else's */
+            continue; /* Another process sent this signal. */
         if (got >= 0 || errno == EAGAIN)
             return got;
     }
@@ -63,7 +65,7 @@ static void *stop_run(void *arg)
         if (got == END_SIGNAL)
             return NULL;
         if (got < 0)
-            break; /* a second Ctrl-C changes nothing */
+            break; /* The grace period has expired. A further signal would have restarted it. */
     }
     ssize_t ignored = write(STDERR_FILENO, s->last_words, strlen(s->last_words));
     (void)ignored;

@@ -1,25 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * copy/signals.h - SIGINT and SIGTERM: the copy is asked to end, and is not waited for for ever.
+ * copy/signals.h - handles SIGINT and SIGTERM by cancelling the copy, with a time limit.
  *
- * A thread of its own takes the signals, so that they are heard while the loop is held up by
- * a slow disk.
+ * A dedicated thread receives the signals, so they work even while a slow disk blocks the loop.
  */
 #pragma once
 #include "net/loop.h"
 
-#define COPY_GRACE_MS \
-    800 /* then the process ends, whatever still hangs: a second is promised */
+/*
+ * After this grace period the process exits even if something hangs, to keep the promised
+ * one-second limit.
+ */
+#define COPY_GRACE_MS 800
 
 struct copy_stop;
 
-/* First of all in main(): the signals wait until somebody asks for them. */
+/* Blocks the signals, which stay pending until copy_stop_start(). Call this first in main(). */
 void copy_stop_block(void);
 /*
- * Before any other thread is started. asked: once, in the loop's thread. last_words: told on
- * standard error when the grace is over and the process exits with COPY_EXIT_INTERRUPTED; borrowed.
+ * Starts the signal thread. Call this before starting other threads. On a signal, `asked` runs
+ * once on the loop's thread. If the grace period expires, last_words (borrowed) is printed to
+ * stderr and the process exits with COPY_EXIT_INTERRUPTED.
  */
 int copy_stop_start(struct dc_loop *loop, void (*asked)(void *arg), void *arg,
                     const char *last_words, struct copy_stop **ret, struct dc_err *err);
-/* Before the loop is freed. NULL is allowed. */
+/* Stops the signal thread. Call this before freeing the loop. Accepts NULL. */
 void copy_stop_end(struct copy_stop *s);

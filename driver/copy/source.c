@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/source.c - the word SOURCE, and who logs in there. */
+/* copy/source.c - parses the SOURCE argument and finds its credentials. */
 #include "copy/arguments.h"
 
 #include <errno.h>
@@ -33,14 +33,15 @@
 
 #define URL_MAX      (16 * DC_KIB)
 #define KEY_FILE_MAX (64 * DC_KIB)
-#define EMULATOR     "STORAGE_EMULATOR_HOST" /* where Google's libraries find a server for tests */
+/* The variable that points Google's libraries to a test server. */
+#define EMULATOR "STORAGE_EMULATOR_HOST"
 
 static bool is_google(const char *word)
 {
     return strncasecmp(word, COPY_GOOGLE_SCHEME, strlen(COPY_GOOGLE_SCHEME)) == 0;
 }
 
-/* In keys that people type, '?' and '#' are characters like others, but for the version. */
+/* Appends an object key, escaping '?' and '#' except in a trailing version query. */
 static bool add_key(struct dc_buf *url, const char *key)
 {
     const char *s3 = strstr(key, "?versionId="), *google = strstr(key, "?generation=");
@@ -70,7 +71,7 @@ static bool has_key(const char *word)
     return slash && slash > bucket && slash[1];
 }
 
-/* Into url: the endpoint, or the scheme where there is none. */
+/* Starts url with the custom endpoint or, if there is none, with the plain scheme. */
 static int add_endpoint(struct dc_buf *url, const char *endpoint, const char *scheme,
                         const char *variable, struct dc_err *err)
 {
@@ -125,7 +126,7 @@ int copy_object_take(const char *word, struct copy_source *src, struct dc_err *e
     return 0;
 }
 
-/* The token is a header that is signed like the others. */
+/* The session token is sent as an ordinary signed header. */
 int copy_add_session_token(const char *token, struct copy_source *src, struct dc_err *err)
 {
     size_t n = 0;
@@ -143,7 +144,10 @@ int copy_add_session_token(const char *token, struct copy_source *src, struct dc
     return 0;
 }
 
-/* Google's service refuses a login that has expired, also for public objects: so it is not taken unasked. */
+/*
+ * Suggests gcloud's stored credentials instead of using them automatically, because expired
+ * ones would block access even to public objects.
+ */
 static void note_gcloud_login(struct copy_source *src)
 {
     const char *home = getenv("HOME");
@@ -157,7 +161,7 @@ static void note_gcloud_login(struct copy_source *src)
                        path);
 }
 
-/* The file of a service account's key, whose place Google's tools take from this variable. */
+/* Reads the key file named by GOOGLE_APPLICATION_CREDENTIALS, as Google's tools do. */
 static int read_google_key(struct copy_source *src, struct dc_err *err)
 {
     const char *path = getenv("GOOGLE_APPLICATION_CREDENTIALS");
@@ -180,7 +184,10 @@ static int read_google_key(struct copy_source *src, struct dc_err *err)
     return 0;
 }
 
-/* The first keys go where others are; requests take the present ones. */
+/*
+ * Obtains temporary keys with a web identity. The initial keys are stored like static ones, but
+ * requests use the latest renewal.
+ */
 static int take_web_identity(struct copy_aws *aws, struct copy_source *src, struct dc_err *err)
 {
     DC_AUTO(dc_login_done) struct dc_login first = {0};
@@ -197,7 +204,10 @@ static int take_web_identity(struct copy_aws *aws, struct copy_source *src, stru
     return aws->key_id && aws->secret && aws->token ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "keys");
 }
 
-/* The AWS CLI knows more settings for a web identity, and is asked if ours do not do. */
+/*
+ * Obtains keys from a web identity or a helper program. If the token exchange fails, tries the
+ * AWS CLI, which supports more settings.
+ */
 static int ask_for_keys(struct copy_aws *aws, struct copy_source *src, struct dc_err *err)
 {
     struct dc_err ignored = {0};
@@ -213,7 +223,7 @@ int copy_object_login(const struct copy_settings *s, struct copy_source *src,
                       struct dc_err *err)
 {
     DC_AUTO(copy_aws_done) struct copy_aws aws = {0};
-    struct dc_err why = {0}; /* public objects need no keys */
+    struct dc_err why = {0}; /* Not fatal, since public objects need no keys. */
 
     if (s->user || !dc_source_has(&src->spec, DC_TRAIT_WEB) || !dc_object_url_is(src->spec.url))
         return 0;
@@ -221,7 +231,10 @@ int copy_object_login(const struct copy_settings *s, struct copy_source *src,
         return read_google_key(src, err);
     if (copy_aws_read(&aws, err) != 0)
         return -1;
-    /* Said at once: without the profile's endpoint, what fails next is another store. */
+    /*
+     * Warn immediately, because without the profile's endpoint the next error would come from
+     * the wrong store.
+     */
     if (copy_aws_check_profile(&aws, &why) != 0)
         copy_line(stderr, "decant: %s", why.msg);
     dc_err_clear(&why);
@@ -237,7 +250,7 @@ int copy_object_login(const struct copy_settings *s, struct copy_source *src,
 
 /* --- Any SOURCE --- */
 
-/* A bundle of all authorities of the world has 250 KB. */
+/* Ample, since a bundle of all public CAs is about 250 KB. */
 #define CA_MAX (4 * DC_MIB)
 
 static bool has_prefix(const char *text, const char *with)
@@ -245,7 +258,7 @@ static bool has_prefix(const char *text, const char *with)
     return strncasecmp(text, with, strlen(with)) == 0;
 }
 
-/* src->spec.kind is the one with the scheme of word. */
+/* Parses a URL argument. src->spec.kind must already match its scheme. */
 static int url_take(const char *word, struct copy_source *src, struct dc_err *err)
 {
     DC_AUTO(dc_location_done) struct dc_location location = {0};
@@ -279,7 +292,7 @@ static int file_take(const char *word, struct copy_source *src, struct dc_err *e
     }
     if (path[0] == '\0')
         return dc_fail(err, DC_BAD_INPUT, 0, "SOURCE \"%s\" does not specify a file", word);
-    /* RFC 8089: in a url %20 is a blank; but a file may have such a name, and is meant then. */
+    /* Percent-decode a file: URL (RFC 8089), unless a file with the literal name exists. */
     if (path != word && strchr(path, '%') && access(path, F_OK) != 0) {
         src->path = dc_url_unescape(path);
         path = src->path ? src->path : path;
@@ -415,7 +428,10 @@ static int web_options_take(const struct copy_settings *s, struct copy_source *s
     return 0;
 }
 
-/* Which of the images behind a name, and how it may be fetched, travel with its url. */
+/*
+ * For container images, finds stored credentials and encodes --platform, --disk and
+ * --plain-http in the URL.
+ */
 static int registry_options_take(const struct copy_settings *s, struct copy_source *src,
                                  struct dc_err *err)
 {
@@ -455,10 +471,10 @@ int copy_take_access(const struct copy_settings *s, struct copy_source *src, str
     return web_options_take(s, src, err) == 0 ? key_take(s->key, src, err) : -1;
 }
 
-/* The forms that only the command line has; the first row that fits counts. */
+/* SOURCE forms that exist only on the command line. The first match wins. */
 static const struct {
     const char *prefix;
-    bool whole; /* the word is the prefix and nothing else */
+    bool whole; /* The argument must equal the prefix exactly. */
     int (*take)(const char *word, struct copy_source *src, struct dc_err *err);
 } kinds[] = {
     {"-", true, stream_take},
@@ -471,7 +487,7 @@ static const struct {
 
 int copy_source_take(const struct copy_settings *s, struct copy_source *ret, struct dc_err *err)
 {
-    /* Around a url they are not meant: dc_url_parse(). */
+    /* Ignore whitespace and quotes around a URL, as dc_url_parse() does. */
     const char *inside = s->source + strspn(s->source, " \t\r\n\"'");
     bool web = has_prefix(inside, "http://") || has_prefix(inside, "https://");
     const char *word =
@@ -483,7 +499,7 @@ int copy_source_take(const struct copy_settings *s, struct copy_source *ret, str
     const bool is_url = dc_kind_of_url(web ? inside : word, &src->spec.kind);
     while (!is_url && (kinds[i].whole ? strcmp(word, kinds[i].prefix) != 0
                                       : !has_prefix(word, kinds[i].prefix)))
-        i++; /* the last one takes every word */
+        i++; /* The last row matches everything. */
     if ((is_url ? url_take : kinds[i].take)(word, src, err) == 0 &&
         copy_take_access(s, src, err) == 0 && copy_object_login(s, src, err) == 0 &&
         registry_options_take(s, src, err) == 0 && copy_files_take(s, src, err) == 0)

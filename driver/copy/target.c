@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/target.c - the word TARGET. */
+/* copy/target.c - validates the TARGET argument. */
 #include "copy/arguments.h"
 
 #include <errno.h>
@@ -23,7 +23,7 @@ static bool same_thing(const struct stat *a, const struct stat *b)
     return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
 }
 
-/* Whether path names what the source is read from. */
+/* Returns whether path is the same file or device as the source. */
 static bool is_source(const struct copy_source *source, const char *path)
 {
     const struct dc_source_spec *spec = &source->spec;
@@ -37,7 +37,7 @@ static bool is_source(const struct copy_source *source, const char *path)
     return rc == 0 && stat(path, &to) == 0 && same_thing(&from, &to);
 }
 
-/* "dir" of "dir/name", with all links followed. NULL: there is none. */
+/* Returns the resolved, malloc'ed parent directory of path, or NULL if it does not exist. */
 static char *parent_of(const char *path)
 {
     const char *slash = strrchr(path, '/');
@@ -46,7 +46,10 @@ static char *parent_of(const char *path)
     return dir ? realpath(dir, NULL) : NULL;
 }
 
-/* In the directory of devices itself; what is mounted inside, as /dev/shm, is another thing. */
+/*
+ * Returns whether path is on the /dev file system. Mounts below it, such as /dev/shm, do not
+ * count.
+ */
 static bool is_among_devices(const char *path)
 {
     dc_autofree char *dir = parent_of(path);
@@ -56,7 +59,9 @@ static bool is_among_devices(const char *path)
            stat("/dev", &dev) == 0 && stat(dir, &st) == 0 && st.st_dev == dev.st_dev;
 }
 
-/* Nothing is there: may a file be made? Whether that works is seen when it is. */
+/*
+ * Checks whether a missing TARGET may be created as a file. Creation errors are reported later.
+ */
 static int missing_check(const struct copy_settings *s, struct dc_err *err)
 {
     struct stat st;
@@ -130,7 +135,7 @@ static int kind_of(const struct copy_settings *s, enum dc_target_kind *ret, stru
     return dc_fail(err, DC_DEVICE, errno, "TARGET %s", s->target);
 }
 
-/* A journal is made or replaced as well: it must be none of the two. */
+/* The journal gets overwritten too, so it must not be SOURCE or TARGET. */
 static int journal_check(const struct copy_settings *s, const struct copy_source *source,
                          struct dc_err *err)
 {
@@ -174,7 +179,7 @@ int copy_target_take(const struct copy_settings *s, const struct copy_source *so
     return 0;
 }
 
-/* By the mark that files/staging.c sets. */
+/* Tests the lock that a running copy holds on its staging directory. */
 static bool is_directory_held(const struct copy_target *t)
 {
     dc_autofree char *path = dc_asprintf("%s/" DC_FILES_STAGING, t->path);
@@ -184,7 +189,7 @@ static bool is_directory_held(const struct copy_target *t)
     return fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
-/* By the marks that sink/target.c sets. */
+/* Tests the exclusive open or file lock that a running copy holds on its target. */
 static bool is_disk_held(const struct copy_target *t)
 {
     const bool is_device = t->kind == DC_TARGET_DEVICE;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/web_identity.c - exchanges the token of a file for keys, at once and then after half of their time. */
+/*
+ * copy/web_identity.c - exchanges a token file for temporary keys, and renews them halfway
+ * through their lifetime.
+ */
 #include "copy/web_identity.h"
 
 #include <errno.h>
@@ -23,9 +26,9 @@
 #define ROLE       "AWS_ROLE_ARN"
 
 enum {
-    TOKEN_MAX = 20000, /* the service takes no more */
+    TOKEN_MAX = 20000, /* The longest token that STS accepts. */
     FIRST_TRIES = 3,
-    LOOK_MS = 100, /* whether it is closed, while the service is asked */
+    LOOK_MS = 100, /* How often a running exchange checks for shutdown. */
 };
 
 static const struct dc_backoff after_failure = {.base_ms = 250, .cap_ms = 30000};
@@ -33,9 +36,9 @@ static const struct dc_backoff after_failure = {.base_ms = 250, .cap_ms = 30000}
 struct copy_web_identity {
     char *url, *ca_pem;
     struct dc_temporary_login *login;
-    uint64_t wait_ms; /* until the next exchange */
+    uint64_t wait_ms; /* Delay until the next exchange. */
     struct dc_threads renewer;
-    struct dc_monitor monitor; /* woken when it is closed */
+    struct dc_monitor monitor; /* Signalled on close. */
     atomic_bool closed;
 };
 
@@ -61,7 +64,9 @@ struct attempt {
     struct dc_err *err;
 };
 
-/* Each time: whoever has written the file replaces it before its token ends. */
+/*
+ * Reads the token for every exchange, because its issuer replaces the file before it expires.
+ */
 static int read_token(char **ret, struct dc_err *err)
 {
     const char *path = get_variable(TOKEN_FILE, "");
@@ -100,7 +105,7 @@ static void look_again(struct dc_loop_timer *t)
         dc_loop_timer_arm(a->loop, t, LOOK_MS);
 }
 
-/* failures: in a row, before this one. */
+/* Runs one token exchange. `failures` counts the consecutive failures before it. */
 static int log_in(struct copy_web_identity *w, unsigned failures, struct dc_err *err)
 {
     struct attempt a = {.w = w, .look.fire = look_again, .err = err};
@@ -128,9 +133,9 @@ static int log_in(struct copy_web_identity *w, unsigned failures, struct dc_err 
     return err->kind == DC_OK ? 0 : -1;
 }
 
-/* --- Again and again --- */
+/* --- Renewal --- */
 
-/* False: it is closed. */
+/* Sleeps until the next exchange is due. Returns false if w was closed. */
 static bool await_turn(struct copy_web_identity *w)
 {
     const uint64_t until_ns = dc_clock_ns() + w->wait_ms * DC_NS_PER_MS;
@@ -157,7 +162,10 @@ static void keep_renewing(void *arg, unsigned index)
     }
 }
 
-/* Signals are for the threads that wait for them. */
+/*
+ * Starts the thread with all signals blocked, so that they reach the threads that wait for
+ * them.
+ */
 static int start_renewer(struct copy_web_identity *w, struct dc_err *err)
 {
     sigset_t all, before;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * copy/web_identity.h - keys for S3 from the token in AWS_WEB_IDENTITY_TOKEN_FILE, as pods and CI jobs have it. A thread renews
- * them. Source: "Assume role with web identity" in the reference guide of AWS's SDKs and tools.
+ * copy/web_identity.h - obtains S3 keys from the token in AWS_WEB_IDENTITY_TOKEN_FILE, as used
+ * in pods and CI jobs, and renews them in a thread. See "Assume role with web identity" in the
+ * AWS SDKs and Tools Reference Guide.
  */
 #pragma once
 #include <stdbool.h>
@@ -12,9 +13,12 @@ struct copy_web_identity;
 
 /* Whether the environment names a token file and a role. */
 bool copy_has_web_identity(void);
-/* Log in, and wait for it. region, ca_pem: NULL, or copied. */
+/*
+ * Obtains the first keys, blocking until they arrive. region and ca_pem are copied, and may be
+ * NULL.
+ */
 int copy_web_identity_open(const char *region, const char *ca_pem,
                            struct copy_web_identity **ret, struct dc_err *err);
-/* Borrowed. */
+/* Returns the renewable credentials, which w owns. */
 struct dc_temporary_login *copy_web_identity_login(const struct copy_web_identity *w);
 void copy_web_identity_close(struct copy_web_identity *w); /* NULL is allowed */
