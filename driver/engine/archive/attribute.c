@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * archive/attribute.c - extended attributes and access lists: one rule for packing and unpacking. Names: xattr(7).
- */
+/* archive/attribute.c - converts ACLs, and classifies and reads extended attributes. */
 #include "archive/attribute.h"
 
 #include <archive.h>
@@ -17,9 +15,9 @@
 #include "archive/entry_path.h"
 #include "base/num.h"
 
-/* --- The access lists of an entry, as the kernel takes them --- */
+/* --- POSIX ACLs in the kernel's xattr format --- */
 
-/* One line of a list, and its place: the kernel wants them by tag, then by number. */
+/* One ACL entry. The kernel requires entries to be sorted by tag and then by ID. */
 struct line {
     uint16_t tag, perm;
     uint32_t id;
@@ -115,13 +113,14 @@ int acl_value(struct archive_entry *e, int type, struct dc_buf *ret, struct dc_e
 }
 
 /*
- * Anybody can write an archive. Of trusted.*, GlusterFS, Lustre and XFS keep their own state there, so only that of
- * overlayfs is kept, without which the layers of a container runtime in the volume show deleted files again.
+ * Archives are untrusted, and GlusterFS, Lustre and XFS keep internal state in trusted.*. Only
+ * trusted.overlay.* is preserved: without it, deleted files would reappear in container layers
+ * stored in the volume.
  */
 
 enum attribute_kind attribute_kind_of(const char *name)
 {
-    /* A name that ends in a dot stands for all that begin with it. */
+    /* A name that ends with a dot matches as a prefix. */
     static const struct {
         const char *name;
         enum attribute_kind kind;
@@ -130,7 +129,7 @@ enum attribute_kind attribute_kind_of(const char *name)
         {"security.capability", ATTRIBUTE_CAPABILITY},
         {ACL_ACCESS, ATTRIBUTE_ACL},
         {ACL_DEFAULT, ATTRIBUTE_ACL},
-        {"security.NTACL", ATTRIBUTE_PRIVILEGED}, /* Samba's access lists */
+        {"security.NTACL", ATTRIBUTE_PRIVILEGED}, /* Samba's ACLs */
         {"trusted.overlay.", ATTRIBUTE_PRIVILEGED},
         {"security.selinux", ATTRIBUTE_IMPLIED},
         {"trusted.SGI_ACL_FILE", ATTRIBUTE_IMPLIED},

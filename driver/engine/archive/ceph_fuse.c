@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/ceph_fuse.c - release the write capability of each file, then flush the MDS journal. */
+/*
+ * archive/ceph_fuse.c - release the write capability of each file, then flush the MDS journal.
+ */
 #include "archive/ceph_fuse.h"
 
 #include <errno.h>
@@ -14,7 +16,10 @@
 #include "base/system/broker.h"
 #include "decant/cleanup.h"
 
-/* No file has it. In this namespace the owner needs no permission to write the file. */
+/*
+ * An attribute that no file has. In the system namespace, the owner needs no write permission
+ * to try removing it.
+ */
 #define ABSENT_ATTRIBUTE "system.decant.absent"
 
 void ceph_fuse_init(struct ceph_fuse_files *f, struct tree *t)
@@ -32,7 +37,10 @@ void ceph_fuse_done(struct ceph_fuse_files *f)
         free(dc_steal(f->pending[i]));
 }
 
-/* The MDS revokes the capability to cache attributes before it finds that there is none to remove. */
+/*
+ * Makes ceph-fuse release a file's capabilities by removing a nonexistent attribute. The MDS
+ * revokes the attribute caching capability before it notices that there is none.
+ */
 static int release_file(struct tree *t, char **pending, struct dc_err *err)
 {
     dc_autofree char *path = dc_steal(*pending);
@@ -47,7 +55,10 @@ static int release_file(struct tree *t, char **pending, struct dc_err *err)
         path[parent] = '\0';
     if (tree_open_dir(t, parent > 0 ? path : "", &dir, err) != 0)
         return -1;
-    /* A sandboxed process has no /proc, and nothing else in it needs its working directory. */
+    /*
+     * A sandboxed process has no /proc, so change directory instead. Nothing else in it uses
+     * the working directory.
+     */
     if (dc_broker() && fchdir(dir) != 0)
         return dc_fail(err, tree_kind(errno), errno, "cannot enter a directory of the target");
     (void)lremovexattr(dc_broker() ? name : attribute_path(dir, name, in_proc),
@@ -66,7 +77,10 @@ int ceph_fuse_add_file(struct ceph_fuse_files *f, const char *path, struct dc_er
     return *oldest ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "path of a file");
 }
 
-/* A flushed change commits all earlier entries of the journal. This one sets the same time. */
+/*
+ * Commits the MDS journal by rewriting the root's mtime and flushing, which also commits all
+ * earlier entries.
+ */
 static int flush_journal(const struct tree *t, struct dc_err *err)
 {
     struct stat st;
@@ -74,7 +88,7 @@ static int flush_journal(const struct tree *t, struct dc_err *err)
     if (fstat(t->root, &st) != 0)
         return dc_fail(err, tree_kind(errno), errno, "cannot flush the target");
     const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, st.st_mtim};
-    (void)futimens(t->root, times); /* the top of a share may be another user's */
+    (void)futimens(t->root, times); /* This may fail if another user owns the share's root. */
     return tree_flush_entry(t, t->root, err);
 }
 
@@ -82,7 +96,7 @@ int ceph_fuse_flush(struct ceph_fuse_files *f, struct dc_err *err)
 {
     if (!f->tree)
         return 0;
-    /* The last close(2) reaches ceph-fuse while this waits for the MDS. */
+    /* Waiting for the MDS here gives the last close(2) time to reach ceph-fuse. */
     if (flush_journal(f->tree, err) != 0)
         return -1;
     for (size_t i = 0; i < CEPH_FUSE_PENDING; i++) {

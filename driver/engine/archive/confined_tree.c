@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/confined_tree.c - make files, directories and links below one directory, and nowhere else. */
+/*
+ * archive/confined_tree.c - creates files, directories and links strictly below one root
+ * directory.
+ */
 #include "archive/confined_tree.h"
 
 #include <errno.h>
@@ -18,12 +21,15 @@
 #include "base/system/files.h"
 #include "decant/cleanup.h"
 
-/* File systems that cannot tell say 0 for all blocks, or all inodes. */
+/* File systems that do not track blocks or inodes report a total of 0. */
 void tree_blame_storage(int dir, struct dc_err *err)
 {
     struct statvfs fs;
 
-    /* A quota is the volume's own, whatever room is shown: CephFS counts the holes of files. */
+    /*
+     * EDQUOT means that the volume itself is full even if it shows free space, since CephFS
+     * counts holes against the quota.
+     */
     if (!dc_err_is_full(err) || err->sys == EDQUOT || fstatvfs(dir, &fs) != 0)
         return;
     if ((fs.f_blocks == 0 || (uint64_t)fs.f_bavail * fs.f_frsize > DC_MIB) &&
@@ -42,7 +48,7 @@ enum dc_err_kind tree_kind(int sys)
     case EPERM:
         return DC_TARGET_DENIED;
     case ENAMETOOLONG:
-    case EINVAL: /* names and numbers that this file system does not take */
+    case EINVAL: /* The file system rejects this name or ID. */
     case EILSEQ:
     case ELOOP:
         return DC_BAD_INPUT;
@@ -68,7 +74,7 @@ int tree_blame_source(struct dc_err *err)
     return -1;
 }
 
-/* NFS 4 answers EINVAL to an ID that its server cannot map. */
+/* NFSv4 returns EINVAL for an ID that the server cannot map. */
 bool tree_refuses_owner(int sys)
 {
     return sys == EPERM || sys == EACCES || sys == EINVAL || sys == EOPNOTSUPP || sys == ENOSYS;
@@ -91,7 +97,10 @@ int tree_flush_entry(const struct tree *t, int fd, struct dc_err *err)
     return 0;
 }
 
-/* dir may be O_PATH, which fsync(2) does not take. -1: errno. */
+/*
+ * Reopens dir because fsync(2) rejects O_PATH descriptors. Returns -1 with errno set on
+ * failure.
+ */
 static int flush_directory(const struct tree *t, int dir)
 {
     if (!t->flushes_each)
@@ -176,7 +185,7 @@ void tree_close(struct tree *t)
     t->root = -1;
 }
 
-/* Why a path could not be gone along. */
+/* Reports why a path could not be resolved. */
 static int way_fail(int sys, struct dc_err *err)
 {
     if (sys == ENOTDIR || sys == ELOOP)
@@ -193,7 +202,10 @@ static int way_fail(int sys, struct dc_err *err)
     return dc_fail(err, tree_kind(sys), sys, "go to its directory");
 }
 
-/* From one directory into the next; -1: errno. */
+/*
+ * Opens one path component, creating it if `make` is set. Returns the descriptor, or -1 with
+ * errno set.
+ */
 static int step_into(struct tree *t, int at, const char *name, bool make)
 {
     enum { WAY = O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC };
@@ -216,7 +228,7 @@ static int step_into(struct tree *t, int at, const char *name, bool make)
     return fd;
 }
 
-/* Go component by component. */
+/* Opens a directory one path component at a time. */
 static int open_components(struct tree *t, const char *path, bool make, int *ret,
                            struct dc_err *err)
 {
@@ -241,7 +253,7 @@ static int open_components(struct tree *t, const char *path, bool make, int *ret
     return 0;
 }
 
-/* The directory at path; the kernel goes the whole way at once where it can. */
+/* Opens the directory at path, with a single openat2(2) if possible. */
 static int dir_get(struct tree *t, const char *path, bool make, int *ret, struct dc_err *err)
 {
     const struct open_how how = {
@@ -257,16 +269,19 @@ static int dir_get(struct tree *t, const char *path, bool make, int *ret, struct
             *ret = fd;
             return 0;
         }
-        /* Old seccomp filters say EPERM to what they do not know. */
+        /* Old seccomp filters return EPERM for unknown system calls. */
         t->no_openat2 = errno == ENOSYS || errno == EPERM;
-        /* EAGAIN: somebody renames directories just now. */
+        /* EAGAIN means a concurrent rename, so fall back to the manual walk. */
         if (!t->no_openat2 && errno != EAGAIN && !(errno == ENOENT && make))
             return way_fail(errno, err);
     }
     return open_components(t, path, make, ret, err);
 }
 
-/* The directory that holds `path`, kept: what follows is mostly in the same one. */
+/*
+ * Opens and caches the parent directory of `path`, since the next entry is usually in the same
+ * one.
+ */
 static int open_parent_dir(struct tree *t, const char *path, size_t len, bool make,
                            struct dc_err *err)
 {
@@ -316,7 +331,7 @@ int tree_find(struct tree *t, const char *path, int *ret_dir, const char **ret_n
     return 0;
 }
 
-/* Take away what has the name. */
+/* Removes any existing entry with this name. Fails for a directory. */
 static int remove_existing(int dir, const char *name, struct dc_err *err)
 {
     if (unlinkat(dir, name, 0) == 0 || errno == ENOENT)
@@ -446,7 +461,7 @@ int tree_open_dir(struct tree *t, const char *path, int *ret_fd, struct dc_err *
     return 0;
 }
 
-/* --- Removing what an earlier try has made --- */
+/* --- Removing the leftovers of an earlier attempt --- */
 
 static bool is_kept(const char *name, const char *const *kept)
 {
@@ -459,7 +474,7 @@ static bool is_kept(const char *name, const char *const *kept)
 
 enum step { STEP_EMPTY, STEP_DOWN, STEP_FAIL };
 
-/* False, with errno: it is a directory that is not empty, or cannot be removed. */
+/* Removes a file or empty directory. Returns false with errno set on failure. */
 static bool remove_entry(int dir, const char *name)
 {
     if (unlinkat(dir, name, 0) == 0)
@@ -467,7 +482,7 @@ static bool remove_entry(int dir, const char *name)
     return (errno == EISDIR || errno == EPERM) && unlinkat(dir, name, AT_REMOVEDIR) == 0;
 }
 
-/* Remove what can be; *ret_child is the first directory that has something in it. */
+/* Removes entries until it finds a non-empty directory, which it opens as *ret_child. */
 static enum step clear_dir(DIR *d, const char *const *kept, int *ret_child, struct dc_err *err)
 {
     struct dirent *e;
@@ -512,8 +527,9 @@ static enum step clear_fd(int fd, const char *const *kept, int *ret_child, struc
 }
 
 /*
- * Down into the first directory that is not empty, up again when it is: two descriptors and no
- * memory, however deep it goes. Nobody else is in the volume, so ".." is where we came from.
+ * Descends into the first non-empty directory and goes back up once it is empty, so descriptor
+ * and memory use do not grow with depth. Using ".." is safe because nothing else modifies the
+ * volume.
  */
 int tree_clear(int root, const char *const *kept, struct dc_err *err)
 {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * archive/deferred_dir_meta.c - what directories get when all is in them.
+ * archive/deferred_dir_meta.c - applies directory metadata after all entries have been
+ * unpacked.
  *
- * They are noted down in memory; once that is full, sorted, and put aside as one run of a file. In
- * the end the runs are merged.
+ * Records are collected in memory. When that is full, they are sorted and spilled to a file as
+ * one run. At the end the runs are merged.
  */
 #include "archive/meta.h"
 
@@ -22,17 +23,20 @@
 #include "decant/cleanup.h"
 
 struct later_dir {
-    uint64_t turn; /* which word of the archive it is */
+    uint64_t turn; /* Sequence number, in archive order. */
     struct timespec mtime;
     mode_t mode;
     uint32_t path_len, acl_len;
-    char bytes[]; /* the path with its NUL, then the list */
+    char bytes[]; /* The NUL-terminated path, followed by the default ACL. */
 };
 
-/* What an allocator adds to a block, and the pointer to it. */
+/* Estimated allocator overhead per record, including its pointer. */
 #define OVERHEAD 32
 
-/* A directory sorts before what is in it; so the other way round is from the deepest upwards. */
+/*
+ * Sorts by path in reverse, which puts children before their parents. Among duplicates, the
+ * latest comes first.
+ */
 static int dir_order(const struct later_dir *x, const struct later_dir *y)
 {
     int order = strcmp(y->bytes, x->bytes);
@@ -66,7 +70,7 @@ static void dirs_forget(struct deferred_dirs *l)
     l->bytes = 0;
 }
 
-/* --- Aside --- */
+/* --- Spilling to a file --- */
 
 static int aside_fail(int sys, struct dc_err *err)
 {
@@ -112,7 +116,7 @@ static int run_write(struct deferred_dirs *l, struct dc_err *err)
     return 0;
 }
 
-/* --- Noting down --- */
+/* --- Recording --- */
 
 static int room_make(struct deferred_dirs *l, struct dc_err *err)
 {
@@ -155,7 +159,7 @@ int deferred_dirs_add(struct deferred_dirs *l, const char *path, mode_t mode,
     return 0;
 }
 
-/* --- In the end --- */
+/* --- Applying --- */
 
 static int dir_give(const struct later_dir *d, struct tree *t, struct dc_err *err)
 {
@@ -174,7 +178,10 @@ static int dir_give(const struct later_dir *d, struct tree *t, struct dc_err *er
     return tree_flush_entry(t, fd, err);
 }
 
-/* Of directories that were named twice the last word comes first: *last is the one before. */
+/*
+ * Applies a record unless it repeats the previous path, `last`. The latest duplicate sorts
+ * first, so it wins.
+ */
 static int dir_apply(const struct later_dir *d, struct tree *t, char last[PATH_MAX],
                      struct dc_err *err)
 {
@@ -188,7 +195,7 @@ static int dir_apply(const struct later_dir *d, struct tree *t, char last[PATH_M
     return 0;
 }
 
-/* The next of a run that is at *at; NULL in *ret: it has ended. */
+/* Reads a run's next record at *at. Sets *ret to NULL at the end of the run. */
 static int run_next(const struct deferred_dirs *l, size_t run, uint64_t *at,
                     struct later_dir **ret, struct dc_err *err)
 {
@@ -247,7 +254,7 @@ static int runs_apply(const struct deferred_dirs *l, struct tree *t, char last[P
 
 int deferred_dirs_apply(struct deferred_dirs *l, struct tree *t, struct dc_err *err)
 {
-    char last[PATH_MAX] = "/"; /* the name of none */
+    char last[PATH_MAX] = "/"; /* No entry has this path. */
 
     if (l->n_runs > 0)
         return run_write(l, err) != 0 ? -1 : runs_apply(l, t, last, err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/entry_path.c - what an archive calls its entries, held against the rules. */
+/* archive/entry_path.c - validates and normalises the paths of archive entries. */
 #include "archive/entry_path.h"
 
 #include <stdbool.h>
@@ -29,7 +29,9 @@ const char *entry_path_show(const char *name, char ret[ENTRY_PATH_SHOW])
     return ret;
 }
 
-/* The next component at *at, which moves behind it; its length, 0: there are no more. */
+/*
+ * Sets *ret to the next path component and advances *at. Returns its length, or 0 at the end.
+ */
 static size_t part_next(const char **at, const char **ret)
 {
     *at += strspn(*at, "/");

@@ -1,21 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/entry_path.h - what an archive calls its entries, held against the rules. Pure. */
+/* archive/entry_path.h - validates and normalises the paths of archive entries. */
 #pragma once
 #include <limits.h>
 #include <stddef.h>
 
 #include "decant/err.h"
 
-#define ENTRY_PATH_SHOW 200 /* bytes of a name in a text */
+#define ENTRY_PATH_SHOW 200 /* Buffer size for a path in a message. */
 
-/* For texts: "" as ".", what is not printable as \xNN, cut with "..." when long. Returns ret. */
+/*
+ * Formats a path for messages: "" becomes ".", control characters become \xNN, and long paths
+ * end in "...". Returns ret.
+ */
 const char *entry_path_show(const char *name, char ret[ENTRY_PATH_SHOW]);
 
 /*
- * Without ".", doubled slashes and slashes at the ends; "" is the directory itself. BAD_INPUT for
- * NULL, "", absolute paths, ".." and what is longer than file systems take.
+ * Removes "." components and redundant slashes. A result of "" means the root. Fails with
+ * DC_BAD_INPUT if path is NULL, empty, absolute or too long, or has a ".." component.
  */
 int entry_path_clean(const char *path, char ret[PATH_MAX], struct dc_err *err);
 
-/* The part behind the last "/"; *ret_parent is how many bytes stand before that "/". */
+/* Returns the last path component, and sets *ret_parent to the length of the parent path. */
 const char *entry_path_last(const char *path, size_t *ret_parent);

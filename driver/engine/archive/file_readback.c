@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/file_readback.c - read the content of unpacked files back from their storage, and compare it. */
+/* archive/file_readback.c - verifies unpacked files by reading them back from storage. */
 #include "archive/file_readback.h"
 
 #include <errno.h>
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* Compiled in here: no library at run time. */
+/* Inline xxHash to avoid a run-time dependency. */
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
@@ -16,9 +16,12 @@
 #include "base/system/files.h"
 #include "decant/cleanup.h"
 
-/* Each takes a descriptor; with fewer, small files cost more flushes. */
+/*
+ * Files per batch. Each holds a descriptor, but a lower limit would mean more flushes for small
+ * files.
+ */
 #define FILES_MAX 128u
-/* 256 MiB, which is as long as a fill may take to stop. */
+/* Limits a batch to 256 MiB, because cancellation has to wait for it. */
 #define PIECES_MAX  1024u
 #define PIECE_BYTES ((size_t)256 * 1024)
 
@@ -79,7 +82,10 @@ int file_readback_compare(struct file_readback *r, struct dc_err *err)
         return dc_fail(err, tree_kind(errno), errno, "flush before reading back");
     if (r->n_pieces > 0 && tree_flush_entry(r->tree, r->files[r->n_files - 1].fd, err) != 0)
         return -1;
-    /* Only what is dropped from the page cache comes back from the device. It is a hint, and may do nothing. */
+    /*
+     * Drop the cached pages so that the reads hit the storage. This is only a hint and may have
+     * no effect.
+     */
     for (size_t i = 0; i < r->n_files; i++)
         (void)posix_fadvise(r->files[i].fd, 0, 0, POSIX_FADV_DONTNEED);
     for (size_t i = 0; i < r->n_pieces; i++)
@@ -102,7 +108,8 @@ int file_readback_begin(struct file_readback *r, const char *path, struct dc_err
         return -1;
     struct open_file *file = &r->files[r->n_files];
     file->fd = openat(dir, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOATIME | O_CLOEXEC);
-    if (file->fd < 0 && errno == EPERM) /* a file server has given it to another user */
+    /* O_NOATIME fails if a file server assigned the file to another user. */
+    if (file->fd < 0 && errno == EPERM)
         file->fd = openat(dir, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (file->fd < 0)
         return dc_fail(err, tree_kind(errno), errno, "open it to read it back");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * archive/left_out.c - what of a volume an export does not keep: counted, and the first of each kind named.
+ * archive/left_out.c - counts the items that an export omits, and names the first few of each
+ * kind.
  */
 #include "archive/left_out.h"
 
@@ -16,7 +17,7 @@
 
 #define NAME_SHOWN 100
 
-/* Names are any bytes, and a status is UTF-8. */
+/* File names can contain any bytes, but a Kubernetes status must be valid UTF-8. */
 static const char *escape_name(const char *name, char ret[NAME_SHOWN])
 {
     size_t n = 0;
@@ -84,7 +85,8 @@ bool dc_is_unused_lost_found(int top, const char *name, struct dc_left_out *l)
         return true;
     }
     DC_AUTO(dc_dir_close_at) DIR *d = fd < 0 ? NULL : fdopendir(fd);
-    if (!d) /* a user's file; or whoever reads it next says what is wrong */
+    /* Either this is a user's file, or the caller will hit and report the same error. */
+    if (!d)
         return false;
     (void)dc_steal_fd(&fd);
     while (errno = 0, (e = readdir(d)) != NULL)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/meta.c - owner, permissions, attributes and times of what was unpacked. */
+/* archive/meta.c - sets the owner, permissions, attributes and times of unpacked entries. */
 #include "archive/meta.h"
 
 #include <archive.h>
@@ -16,7 +16,7 @@
 #include "archive/entry_path.h"
 #include "base/system/broker.h"
 
-/* (uid_t)-1 says "leave it as it is" to the kernel. */
+/* (uid_t)-1 is excluded because chown(2) treats it as "do not change". */
 #define OWNER_MAX (UINT32_MAX - 1)
 
 static int read_meta(struct archive_entry *e, bool owners, struct meta *ret, struct dc_err *err)
@@ -40,7 +40,10 @@ static int read_meta(struct archive_entry *e, bool owners, struct meta *ret, str
     return 0;
 }
 
-/* The owner of a layer's entry is the user's own wish, and so is not left out. */
+/*
+ * Sets the owner, tolerating storage that refuses it. For an image layer the user chose the
+ * owner explicitly, so a refusal is an error.
+ */
 static int set_owner(int dir, const char *name, struct meta *m,
                      const struct dc_archive_options *options, struct meta_left *left,
                      struct dc_err *err)
@@ -51,14 +54,15 @@ static int set_owner(int dir, const char *name, struct meta *m,
     if (options->choose || !tree_refuses_owner(errno))
         return tree_fail_owner(errno, m->uid, m->gid, err);
     m->has_owner = false;
-    m->mode &= ~(mode_t)(S_ISUID | S_ISGID); /* they would be for somebody else */
+    m->mode &= ~(mode_t)(S_ISUID | S_ISGID); /* Set-ID bits would apply to the wrong owner. */
     left->owners++;
     return 0;
 }
 
 /*
- * Does the error say no more than that this attribute cannot be kept? ext4 has one block for all
- * of a file, and says ENOSPC when they need more: then the disk still has room, setxattr(2).
+ * Returns whether the error only means that this attribute cannot be stored. ext4 keeps a
+ * file's attributes in one block, and returns ENOSPC when that is full even if the disk is not
+ * (see setxattr(2)).
  */
 static bool attribute_only(int fd, int sys)
 {
@@ -109,11 +113,15 @@ int meta_set_privileged(const char *directory, const char *entry, const char *na
     return sys;
 }
 
-/* Answers 0 or an errno. */
+/*
+ * Sets an attribute, through the parent if the sandbox lacks the privilege. Returns 0 or an
+ * errno value.
+ */
 static int attribute_write(int fd, struct archive_entry *e, const char *name, const void *value,
                            size_t size)
 {
-    struct dc_err ignored = {0}; /* it has been made */
+    /* The path was already validated when the entry was created. */
+    struct dc_err ignored = {0};
     char path[PATH_MAX];
 
     if (!dc_broker() || attribute_kind_of(name) != ATTRIBUTE_PRIVILEGED)
@@ -148,7 +156,7 @@ static bool attribute_wanted(const char *name, const struct meta *m,
 }
 
 struct xattr {
-    const char *name; /* NULL: there is no more */
+    const char *name; /* NULL at the end of the list. */
     const void *value;
     size_t size;
 };
@@ -170,8 +178,9 @@ static bool is_copy_of(const struct xattr *copy, const struct xattr *x)
 }
 
 /*
- * libarchive writes each attribute twice, as LIBARCHIVE.xattr and right behind as SCHILY.xattr, and reads both; but it decodes
- * only the name of the first. *ahead is the one that was read and not taken yet.
+ * Returns the next attribute, skipping duplicates. libarchive writes each as LIBARCHIVE.xattr
+ * and then SCHILY.xattr, and reads both, but decodes only the first one's name. *ahead is a
+ * one-item lookahead.
  */
 static struct xattr take_xattr(struct archive_entry *e, struct xattr *ahead)
 {
@@ -182,7 +191,10 @@ static struct xattr take_xattr(struct archive_entry *e, struct xattr *ahead)
     return first_is_copy ? second : first;
 }
 
-/* What the file system does not take is left out and counted, as tar does: the file is of use. */
+/*
+ * Like tar, skip attributes that the file system rejects, since the file is still usable. They
+ * are counted in `left`.
+ */
 static int set_xattrs(int fd, struct archive_entry *e, const struct meta *m,
                       const struct dc_archive_options *options, struct meta_left *left,
                       struct dc_err *err)
@@ -204,7 +216,10 @@ static int set_xattrs(int fd, struct archive_entry *e, const struct meta *m,
     return 0;
 }
 
-/* *ret_set: there was one, and it has settled the permissions. */
+/*
+ * Applies the entry's access ACL. *ret_set is whether it had one, which also changes the
+ * permission bits.
+ */
 static int access_list(int fd, struct archive_entry *e,
                        const struct dc_archive_options *options, bool *ret_set,
                        struct dc_err *err)
@@ -253,27 +268,32 @@ int meta_dir(int fd, const char *path, struct archive_entry *e,
         return -1;
     if (fstat(fd, &st) != 0)
         return dc_fail(err, tree_kind(errno), errno, "look at the directory");
-    /* A directory that hands its group down was made so by the volume's owner. */
+    /* Keep an existing setgid bit, which the volume's owner set up for group inheritance. */
     if (!m.has_owner)
         m.mode |= st.st_mode & S_ISGID;
-    /* Passable while it is filled. The top of a share may be somebody else's, and stays so. */
+    /*
+     * Keep the directory accessible during unpacking. A share's root may belong to another
+     * user, and is then left unchanged.
+     */
     if (fchmod(fd, m.mode | S_IRWXU) != 0)
         return !path[0] && errno == EPERM
                    ? 0
                    : dc_fail(err, tree_kind(errno), errno, "set its permissions");
     if (access_list(fd, e, options, &listed, err) != 0)
         return -1;
-    /* The group's bits are the list's mask, which some archives do not have in the mode. */
+    /*
+     * With an ACL, the group bits are its mask, which some archives do not store in the mode.
+     */
     if (listed && fstat(fd, &st) == 0)
         m.mode = (m.mode & ~(mode_t)S_IRWXG) | (st.st_mode & S_IRWXG);
-    /* New files would inherit a default list. */
+    /* Defer the default ACL, which new files would inherit. */
     if (options->xattrs && options->owners &&
         acl_value(e, ARCHIVE_ENTRY_ACL_TYPE_DEFAULT, &acl, err) != 0)
         return -1;
     return deferred_dirs_add(later, path, m.mode, &m.times[1], acl.data, acl.len, err);
 }
 
-/* A fifo or device node is not opened. */
+/* Sets the access ACL by name, because FIFOs and device nodes must not be opened. */
 static int access_list_by_name(int dir, const char *name, struct archive_entry *e,
                                const struct dc_archive_options *options, struct dc_err *err)
 {
@@ -286,7 +306,10 @@ static int access_list_by_name(int dir, const char *name, struct archive_entry *
         return -1;
     if (acl.len == 0)
         return 0;
-    /* A confined process has no /proc, and nothing else in it needs its working directory. */
+    /*
+     * A sandboxed process has no /proc, so change directory instead. Nothing else in it uses
+     * the working directory.
+     */
     if ((dc_broker() && fchdir(dir) != 0) ||
         lsetxattr(dc_broker() ? name : attribute_path(dir, name, path), ACL_ACCESS, acl.data,
                   acl.len, 0) != 0)
@@ -294,7 +317,10 @@ static int access_list_by_name(int dir, const char *name, struct archive_entry *
     return 0;
 }
 
-/* glibc needs /proc to follow no link. A confined process without it is in a root directory that no link leads out of. */
+/*
+ * glibc needs /proc to implement AT_SYMLINK_NOFOLLOW. A sandbox without /proc has its own root
+ * directory, which no symlink can escape.
+ */
 static int set_mode_by_name(int dir, const char *name, mode_t mode)
 {
     struct stat st;

@@ -12,7 +12,10 @@
 #include "archive/patterns.h"
 #include "decant/cleanup.h"
 
-/* Directories need not be included: an included file may follow, and depend on their permissions. */
+/*
+ * Directories need not match an include pattern, because an included file may follow and depend
+ * on their permissions.
+ */
 static bool is_selected(struct overrides *o, const char *path, bool is_directory)
 {
     const struct dc_archive_overrides *w = o->wanted;

@@ -6,7 +6,7 @@
 
 struct archive_entry;
 
-/* Set `wanted`; the rest starts as zero. */
+/* State for applying overrides. Set `wanted` and zero the rest. */
 struct overrides {
     const struct dc_archive_overrides *wanted;
     uint64_t included, excluded; /* one bit for each pattern that has matched */
@@ -16,8 +16,13 @@ struct overrides {
 
 /* Whether to extract the entry. If so, its owner and permissions are replaced. */
 bool overrides_select_entry(struct overrides *o, const char *path, struct archive_entry *e);
-/* Adjust the directories that lead to path, because an archive need not have entries for them. */
+/*
+ * Adjust the directories that lead to path, because an archive need not have entries for them.
+ */
 int overrides_adjust_parents(struct overrides *o, struct tree *t, const char *path,
                              struct dc_err *err);
-/* After the last entry. DC_NOT_FOUND: an include pattern matched nothing, or no file is left. */
+/*
+ * Call this after the last entry. Fails with DC_NOT_FOUND if an include pattern matched nothing
+ * or no file is left.
+ */
 int overrides_check_patterns(const struct overrides *o, struct dc_err *err);

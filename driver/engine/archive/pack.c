@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/pack.c - the tree below a directory as a tar archive. See pack.h. */
+/* archive/pack.c - streams a directory tree as a tar archive. */
 #include "archive/pack.h"
 
 #include <archive.h>
@@ -20,14 +20,14 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 
-/* A descriptor and a buffer of the C library each. */
+/* Maximum directory depth. Each level holds a descriptor and a readdir() buffer. */
 #define LEVELS_MAX 256
 
 #define CHUNK (256 * DC_KIB)
 
 struct level {
     DIR *dir;
-    size_t len; /* of the path up to it */
+    size_t len; /* Length of this directory's path. */
 };
 
 struct dc_pack {
@@ -40,11 +40,11 @@ struct dc_pack {
     struct level level[LEVELS_MAX];
     unsigned depth;
     char path[PATH_MAX];
-    bool unwanted; /* nobody reads any more */
+    bool unwanted; /* The consumer has stopped reading. */
     char *chunk;
 };
 
-/* --- Bytes out --- */
+/* --- Output --- */
 
 static la_ssize_t writer_out(struct archive *a, void *arg, const void *data, size_t len)
 {
@@ -69,7 +69,9 @@ static int writer_fail(struct dc_pack *p, struct dc_err *err)
                    text ? text : "no reason given");
 }
 
-/* Names and links that are no text are packed as the bytes that they are. */
+/*
+ * Warnings are ignored, so that names and link targets in any encoding are stored as raw bytes.
+ */
 static int header_write(struct dc_pack *p, struct dc_err *err)
 {
     int rc = archive_write_header(p->writer, p->entry);
@@ -77,7 +79,7 @@ static int header_write(struct dc_pack *p, struct dc_err *err)
     return rc == ARCHIVE_OK || rc == ARCHIVE_WARN ? 0 : writer_fail(p, err);
 }
 
-/* --- A file's bytes --- */
+/* --- File contents --- */
 
 static int bytes_write(struct dc_pack *p, uint64_t len, struct dc_err *err)
 {
@@ -86,7 +88,7 @@ static int bytes_write(struct dc_pack *p, uint64_t len, struct dc_err *err)
     return 0;
 }
 
-/* The writer wants holes too, and leaves them out. */
+/* libarchive must be fed zeros for holes too, although it does not store them. */
 static int hole_write(struct dc_pack *p, uint64_t len, struct dc_err *err)
 {
     memset(p->chunk, 0, DC_MIN(len, CHUNK));
@@ -156,7 +158,7 @@ static int file_write(struct dc_pack *p, int fd, const struct stat *st, struct d
 
 /* --- An entry of each kind --- */
 
-/* *ret_linked: it is another name for what was packed already. */
+/* If the inode has already been archived, writes a hard link entry and sets *ret_linked. */
 static int link_write(struct dc_pack *p, const struct stat *st, bool *ret_linked,
                       struct dc_err *err)
 {
@@ -265,7 +267,7 @@ static int name_write(struct dc_pack *p, int dir, const char *name, struct dc_er
     return err->kind == DC_CANCELLED ? -1 : dc_wrap(err, "%s", entry_path_show(p->path, show));
 }
 
-/* One name of the innermost directory, or up again. */
+/* Archives the next entry of the current directory, or returns to its parent. */
 static int tree_step(struct dc_pack *p, struct dc_err *err)
 {
     struct level *l = &p->level[p->depth - 1];
@@ -326,7 +328,8 @@ int dc_pack_write(const char *directory, const struct dc_pack_out *out,
 
     while (p.depth > 0)
         (void)closedir(p.level[--p.depth].dir);
-    p.unwanted = true; /* freeing the writer would give a cut archive a good end */
+    /* Otherwise freeing the writer would add a valid end marker to a truncated archive. */
+    p.unwanted = true;
     archive_entry_free(p.entry);
     (void)archive_write_free(p.writer);
     pack_links_done(&p.links);

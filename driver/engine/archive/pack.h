@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * archive/pack.h - the tree below a directory as a tar archive, for the sink that unpacks one.
+ * archive/pack.h - streams a directory tree as a tar archive that the archive sink can unpack.
  *
- * All that the sink takes: files with their holes, directories, links of both kinds, device nodes
- * and fifos, with numeric owners, permissions, times, access lists and the attributes that
- * attribute.h keeps. Left out: sockets, which belong to who listens, and an empty lost+found at the top,
- * which belongs to the file system. The tree is not to be changed meanwhile; a file that is, is noticed.
+ * The archive has sparse files, directories, symlinks, hard links, device nodes and FIFOs, with
+ * numeric owners, permissions, times, ACLs and the attributes that attribute.h allows. Sockets
+ * and an empty top-level lost+found are omitted, since they belong to their listener and to the
+ * file system. The tree must not change meanwhile. A file that changes while it is read is
+ * detected.
  */
 #pragma once
 #include <stdbool.h>
@@ -14,12 +15,15 @@
 #include "base/volume/volume_content.h"
 #include "decant/err.h"
 
-/* Where the archive goes. put may block; false: nobody wants the rest. */
+/* Receives the archive. put() may block, and returns false to cancel. */
 struct dc_pack_out {
     bool (*put)(void *arg, const void *data, size_t len);
     void *arg;
 };
 
-/* CANCELLED: the rest was not wanted. CHANGED, UNSUPPORTED, REMOTE (what the disk says), NO_MEMORY. */
+/*
+ * Writes the archive to out. Fails with DC_CANCELLED if put() returns false, DC_REMOTE for a
+ * read error, DC_CHANGED, DC_UNSUPPORTED or DC_NO_MEMORY.
+ */
 int dc_pack_write(const char *directory, const struct dc_pack_out *out,
                   char ret_left_out[DC_LEFT_OUT_SIZE], struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/pack_entry.c - what is to be said of one file in an archive. */
+/* archive/pack_entry.c - collects a file's metadata for its archive entry. */
 #include "archive/pack_entry.h"
 
 #include <archive.h>
@@ -21,15 +21,21 @@
 #include "base/system/broker.h"
 #include "decant/cleanup.h"
 
-/* Lines of a list of holes: some 24 bytes each, and the reader takes 2 MiB of headers. */
+/*
+ * Maximum extents in a sparse map. At about 24 bytes each, this stays well within the reader's
+ * header limit.
+ */
 #define PIECES_MAX 32768u
-/* Below this a hole is not worth a line. */
+/* Smaller holes are not worth an entry in the sparse map. */
 #define HOLE_MIN (64 * DC_KIB)
 
-/* libarchive reads a pax header of 1 MiB at most, which also has names and access lists. */
+/*
+ * Space for an entry's attributes. libarchive reads pax headers of up to 1 MiB, which must also
+ * hold names and ACLs.
+ */
 #define ATTRIBUTE_BYTES (512 * DC_KIB)
 
-/* Names of files with several, kept in memory. */
+/* Memory limit for the paths of hard-linked files. */
 #define LINK_BYTES_MAX (64 * DC_MIB)
 
 int pack_open(int dir, const char *name, struct stat *st, int *ret, struct dc_err *err)
@@ -90,7 +96,10 @@ static int tag_of(uint16_t tag)
     }
 }
 
-/* linux/posix_acl_xattr.h: a head, then lines of 8 bytes. */
+/*
+ * Adds an ACL from its xattr value: a header followed by 8-byte entries
+ * (linux/posix_acl_xattr.h).
+ */
 static int acl_take(struct archive_entry *e, int type, const char *value, size_t len,
                     struct dc_err *err)
 {
@@ -120,7 +129,7 @@ static ssize_t attribute_get(struct archive_entry *e, int dir, const char *file,
                        : attribute_read(dir, file, name, ret);
 }
 
-/* *room: what is left of ATTRIBUTE_BYTES. */
+/* Adds one attribute to the entry. *room is the remaining part of ATTRIBUTE_BYTES. */
 static int attribute_take(struct archive_entry *e, int dir, const char *file, const char *name,
                           size_t *room, struct dc_left_out *left, struct dc_err *err)
 {
@@ -145,7 +154,10 @@ static int attribute_take(struct archive_entry *e, int dir, const char *file, co
                         strcmp(name, ACL_ACCESS) == 0 ? ARCHIVE_ENTRY_ACL_TYPE_ACCESS
                                                       : ARCHIVE_ENTRY_ACL_TYPE_DEFAULT,
                         value, (size_t)len, err);
-    /* It stands there twice, once in base64, and each byte of its name may take three. */
+    /*
+     * The attribute is stored twice, once in base64, and escaping can triple the length of its
+     * name.
+     */
     size_t bytes = (size_t)len * 7 / 3 + 6 * strlen(name) + 64;
     if (bytes > *room) {
         dc_left_out_add(left, DC_LEFT_ATTRIBUTE, name, archive_entry_pathname(e));
@@ -156,7 +168,10 @@ static int attribute_take(struct archive_entry *e, int dir, const char *file, co
     return 0;
 }
 
-/* Those of chattr(1) that protect a file. With them, nobody could delete what a failed import has left. */
+/*
+ * Reports the immutable and append-only flags (chattr(1)) as omitted. Restoring them would make
+ * a failed import impossible to clean up.
+ */
 static void note_flags(struct archive_entry *e, int dir, const char *name,
                        struct dc_left_out *left)
 {
@@ -203,7 +218,7 @@ static int piece_next(int fd, uint64_t from, uint64_t size, uint64_t least, uint
             break;
         end = lseek(fd, more, SEEK_HOLE);
     }
-    if (at < 0 && errno == ENXIO) /* nothing but a hole is left */
+    if (at < 0 && errno == ENXIO) /* The rest of the file is a hole. */
         at = end = (off_t)size;
     if (at < 0 || end < at)
         return dc_fail(err, DC_REMOTE, errno, "look for its holes");
@@ -226,7 +241,7 @@ static int pieces_list(struct archive_entry *e, int fd, uint64_t size, uint64_t 
             return 0;
         if (at < end)
             archive_entry_sparse_add_entry(e, (la_int64_t)at, (la_int64_t)(end - at));
-        else if (n == 1) /* the library's word for a file that is one hole */
+        else if (n == 1) /* This is how libarchive represents a file with no data. */
             archive_entry_sparse_add_entry(e, 0, 0);
     }
     *ret_fits = true;
@@ -243,7 +258,7 @@ int pack_holes(struct archive_entry *e, int fd, uint64_t size, struct dc_err *er
     return 0;
 }
 
-/* --- Files of several names --- */
+/* --- Hard links --- */
 
 struct link {
     dev_t dev;
@@ -278,7 +293,7 @@ int pack_link(struct pack_links *l, const struct stat *st, const char *path, con
         *ret = (*there)->path;
         return 0;
     }
-    (void)dc_steal(mine); /* the tree's */
+    (void)dc_steal(mine); /* The search tree owns the node. */
     *ret = NULL;
     l->bytes += size;
     if (l->bytes > LINK_BYTES_MAX)

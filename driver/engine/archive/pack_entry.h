@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/pack_entry.h - what is to be said of one file in an archive. */
+/* archive/pack_entry.h - collects a file's metadata for its archive entry. */
 #pragma once
 #include <archive_entry.h>
 #include <limits.h>
@@ -10,35 +10,39 @@
 #include "decant/err.h"
 
 /*
- * *ret: opened for reading, or left as it is: opening a fifo waits, and opening a device acts. CHANGED: it is not what *st
- * says, which is read again.
+ * Opens a regular file or directory and refreshes *st. Leaves *ret unchanged for other types,
+ * since opening a FIFO blocks and opening a device has side effects. Fails with DC_CHANGED if
+ * the file was replaced.
  */
 int pack_open(int dir, const char *name, struct stat *st, int *ret, struct dc_err *err);
-/* Where it leads. */
+/* Reads a symlink's target. */
 int pack_symlink(int dir, const char *name, char ret[PATH_MAX], struct dc_err *err);
 
-/* Owner, permissions, time, size, device number. */
+/* Copies the owner, mode, mtime, size and device number into the entry. */
 void pack_stat(struct archive_entry *e, const struct stat *st);
 
-/* Its attributes and access lists, after pack_stat(). Those that cannot be kept are added to left, which may be NULL. */
+/*
+ * Adds the extended attributes and ACLs. Call this after pack_stat(). Those that cannot be
+ * preserved are recorded in `left`, which may be NULL.
+ */
 int pack_attributes(struct archive_entry *e, int dir, const char *name,
                     struct dc_left_out *left, struct dc_err *err);
 
 /*
- * Where a file has data. A file in very many pieces is told with its small holes as data, so that
- * the list stays below what a reader takes.
+ * Adds the file's sparse map. If the file is very fragmented, small holes are stored as data,
+ * to keep the map within a reader's limits.
  */
 int pack_holes(struct archive_entry *e, int fd, uint64_t size, struct dc_err *err);
 
-/* --- Files of several names --- */
+/* --- Hard links --- */
 
 struct pack_links {
     void *tree;
-    uint64_t bytes; /* of the names that are kept */
+    uint64_t bytes; /* Memory used by the recorded paths. */
 };
 /*
- * The name by which this file was packed before; NULL: never, and it is `path` from now on.
- * UNSUPPORTED when there are too many to be kept.
+ * Sets *ret to the path under which this inode was first archived. For a new inode, records
+ * `path` and sets *ret to NULL. Fails with DC_UNSUPPORTED if there are too many.
  */
 int pack_link(struct pack_links *l, const struct stat *st, const char *path, const char **ret,
               struct dc_err *err);

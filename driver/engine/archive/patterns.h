@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/patterns.h - include and exclude patterns. A list ends with NULL, or is NULL. */
+/*
+ * archive/patterns.h - include and exclude patterns. A pattern list is NULL-terminated, and may
+ * itself be NULL.
+ */
 #pragma once
 #include <stdint.h>
 
@@ -10,8 +13,12 @@
 int patterns_validate(const char *const *patterns, struct dc_err *err);
 /* Returns one bit for each pattern that matches. */
 uint64_t patterns_match(const char *const *patterns, const char *name);
-/* The same, and a pattern that matches a directory also matches everything in it. */
+/*
+ * Like patterns_match(), but a pattern that matches a directory also matches everything in it.
+ */
 uint64_t patterns_match_tree(const char *const *patterns, const char *name);
-/* DC_NOT_FOUND if the bit of a pattern is not set. purpose: "include" or "exclude". */
+/*
+ * Fails with DC_NOT_FOUND if any pattern's bit is not set. `purpose` is "include" or "exclude".
+ */
 int patterns_require_matches(const char *const *patterns, uint64_t bits, const char *purpose,
                              struct dc_err *err);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/tar_entries.c - read the entries of a tar archive one by one, and the content of some. */
+/*
+ * archive/tar_entries.c - iterates over a tar archive's entries and extracts individual files.
+ */
 #include "archive/tar_entries.h"
 
 #include <archive.h>
@@ -14,8 +16,8 @@
 struct dc_tar_entries {
     const struct unpack_input *input;
     struct archive *reader;
-    struct dc_err cause; /* of the input */
-    int64_t size;        /* of the last entry */
+    struct dc_err cause; /* The input's error, if any. */
+    int64_t size;        /* Size of the current entry. */
 };
 
 static la_ssize_t read_more(struct archive *a, void *arg, const void **ret)
@@ -73,7 +75,10 @@ int dc_tar_entries_next(struct dc_tar_entries *t, struct dc_tar_entry *ret, stru
     *ret = (struct dc_tar_entry){0};
     if (rc == ARCHIVE_EOF)
         return 0;
-    /* A warning is about a name that is not of the locale, and stays as it is. */
+    /*
+     * Accept warnings, which concern names that are invalid in the locale. Such names stay
+     * unchanged.
+     */
     if ((rc != ARCHIVE_OK && rc != ARCHIVE_WARN) || !archive_entry_pathname(e))
         return fail_reading(t, err);
     t->size = archive_entry_size(e);

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * archive/tar_file.c - the tree below a directory as a tar file that exists nowhere: any part of it can be read.
- */
+/* archive/tar_file.c - presents a directory tree as a virtual tar file with random access. */
 #include "archive/tar_file.h"
 
 #include <archive.h>
@@ -28,18 +26,18 @@
 #include "decant/err.h"
 
 /*
- * One file of a tree as the bytes that it has in a tar file.
+ * One file's representation in the archive:
  *
- *     header and list of holes | what the file has between its holes | zeros up to 512 bytes
+ *   header and sparse map | data extents | zero padding to 512 bytes
  */
 
 struct tar_entry {
     struct archive_entry *entry;
-    int fd; /* of a regular file */
+    int fd; /* Open for a regular file or directory, otherwise -1. */
     char *head;
     size_t head_len, head_cap;
-    bool has_head;       /* all of it */
-    uint64_t data, size; /* without and with all around it */
+    bool has_head;       /* The header is complete. */
+    uint64_t data, size; /* Size of the data alone, and with header and padding. */
 };
 
 #define BLOCK 512u
@@ -79,14 +77,20 @@ static bool is_ascii(const char *text)
     return !text || !*text;
 }
 
-/* Whether names are what everybody reads alike: GNU tar warns of each that is said to be bytes. */
+/*
+ * Returns whether all names are ASCII. Only other entries get hdrcharset=BINARY, because GNU
+ * tar warns about it.
+ */
 static bool has_plain_names(struct archive_entry *e)
 {
     return is_ascii(archive_entry_pathname(e)) && is_ascii(archive_entry_symlink(e)) &&
            is_ascii(archive_entry_hardlink(e));
 }
 
-/* The list of holes comes with the first byte, and so without any, too. */
+/*
+ * Generates the header. libarchive emits the sparse map on the first data write, so do an empty
+ * one.
+ */
 static int make_head(struct tar_entry *e, struct dc_err *err)
 {
     DC_AUTO(free_writer) struct archive *a = archive_write_new();
@@ -101,7 +105,10 @@ static int make_head(struct tar_entry *e, struct dc_err *err)
                 archive_write_header(a, e->entry) >= ARCHIVE_WARN &&
                 (e->fd < 0 || archive_write_data(a, "", 0) >= 0);
     const char *text = archive_error_string(a);
-    e->has_head = true; /* freed, the writer would add zeros for the file's bytes */
+    /*
+     * Reject further output, since freeing the writer would emit zeros for the file's contents.
+     */
+    e->has_head = true;
     if (made)
         return 0;
     return dc_fail(err, archive_errno(a) == ENOMEM ? DC_NO_MEMORY : DC_UNSUPPORTED, 0,
@@ -150,8 +157,11 @@ static int describe(struct tar_entry *e, int dir, const char *name, const char *
 }
 
 /*
- * name: in dir. path: what the archive calls it. link: another path that the same file had before; NULL: none. left: gets
- * what it lacks; may be NULL. Close it also after a failure: CHANGED, UNSUPPORTED, NO_MEMORY, REMOTE (what the disk says).
+ * Prepares the entry for `name` in dir, archived as `path`. `link` is the hard link target, or
+ * NULL. Omitted attributes go to `left`, which may be NULL.
+ *
+ * Fails with DC_CHANGED, DC_UNSUPPORTED, DC_NO_MEMORY, or DC_REMOTE for a read error. Close the
+ * entry even after a failure.
  */
 static int tar_entry_open(int dir, const char *name, const char *path, const char *link,
                           struct dc_left_out *left, struct tar_entry *ret, struct dc_err *err)
@@ -174,7 +184,7 @@ static void tar_entry_close(struct tar_entry *e)
     *e = (struct tar_entry){.fd = -1};
 }
 
-/* --- Its bytes --- */
+/* --- Reading an entry --- */
 
 static int read_file(int fd, uint64_t at, char *to, size_t len, struct dc_err *err)
 {
@@ -188,7 +198,7 @@ static int read_file(int fd, uint64_t at, char *to, size_t len, struct dc_err *e
                    (unsigned long long)(at + done));
 }
 
-/* off and len: of what it has between its holes. */
+/* Reads file data. off counts only data extents, not holes. */
 static int read_data(const struct tar_entry *e, uint64_t off, char *to, size_t len,
                      struct dc_err *err)
 {
@@ -211,7 +221,7 @@ static int read_data(const struct tar_entry *e, uint64_t off, char *to, size_t l
     return 0;
 }
 
-/* len bytes from off on, within its size. */
+/* Reads len bytes at off. The range must lie within the entry. */
 static int tar_entry_read(const struct tar_entry *e, uint64_t off, char *to, size_t len,
                           struct dc_err *err)
 {
@@ -222,7 +232,7 @@ static int tar_entry_read(const struct tar_entry *e, uint64_t off, char *to, siz
     off += n;
     to += n;
     len -= n;
-    uint64_t at = off - e->head_len; /* of no use if len is 0 */
+    uint64_t at = off - e->head_len; /* This may wrap around, but only if len is 0. */
     n = len > 0 && at < e->data ? (size_t)DC_MIN(len, e->data - at) : 0;
     if (n > 0 && read_data(e, at, to, n, err) != 0)
         return -1;
@@ -232,21 +242,22 @@ static int tar_entry_read(const struct tar_entry *e, uint64_t off, char *to, siz
 
 /* --- The tree --- */
 
-/* What is kept in memory: more than a million files. */
+/* Memory limit for the file list, enough for over a million files. */
 #define INDEX_MAX (64 * DC_MIB)
-/* Two blocks of zeros. */
+/* A tar archive ends with two blocks of zeros. */
 #define END_SIZE 1024u
 
 struct file {
-    uint64_t at;     /* in the tar file                                            */
-    uint32_t parent; /* of the directory, whose file comes earlier; its own: the top */
-    uint32_t name;   /* in names                                                   */
-    uint32_t link;   /* the same: a path that it has had before; 0: none           */
-    uint32_t head;   /* blocks before its content                                  */
+    uint64_t at; /* Offset in the archive. */
+    /* Index of the parent directory, which comes earlier. The root is its own parent. */
+    uint32_t parent;
+    uint32_t name; /* Offset of the name in `names`. */
+    uint32_t link; /* Offset of the hard link target in `names`, or 0. */
+    uint32_t head; /* Header size in 512-byte blocks. */
 };
 
 struct dc_tar_file {
-    struct tree root; /* only read */
+    struct tree root; /* Never modified after opening. */
     struct file *files;
     size_t n, cap;
     char *names;
@@ -289,7 +300,10 @@ static int add_name(struct dc_tar_file *t, const char *name, uint32_t *ret, stru
     return 0;
 }
 
-/* What the archive calls it: "./sub/file"; and the bytes of it before the last "/". */
+/*
+ * Builds the archive path of file i, such as "./sub/file". *ret_parent is the length of its
+ * parent path.
+ */
 static int make_path(const struct dc_tar_file *t, uint32_t i, char ret[PATH_MAX],
                      size_t *ret_parent, struct dc_err *err)
 {
@@ -314,7 +328,7 @@ static int make_path(const struct dc_tar_file *t, uint32_t i, char ret[PATH_MAX]
     return 0;
 }
 
-/* The directory that holds the last file that was opened: the next is mostly in the same. */
+/* Caches the last file's directory, since the next file is usually in the same one. */
 struct place {
     int dir;
     uint32_t parent;
@@ -322,7 +336,8 @@ struct place {
 
 static int open_dir(const struct dc_tar_file *t, const char *path, int *ret, struct dc_err *err)
 {
-    struct tree root = t->root; /* it notes what the kernel knows */
+    /* Use a copy, because tree_open_dir() may update `no_openat2`. */
+    struct tree root = t->root;
     char clean[PATH_MAX];
 
     if (entry_path_clean(path, clean, err) != 0)
@@ -353,13 +368,13 @@ static int open_file(const struct dc_tar_file *t, uint32_t i, struct place *p,
                : dc_wrap(err, "%s", path);
 }
 
-/* --- Made --- */
+/* --- Scanning the tree --- */
 
 struct listing {
     struct dc_tar_file *t;
     struct pack_links links;
     struct place place;
-    size_t top_len; /* of the path of the directory, as fts has it */
+    size_t top_len; /* Length of the root's path in fts_path. */
 };
 
 static int add_link(struct listing *l, const struct stat *st, struct file *f,
@@ -411,8 +426,8 @@ static bool is_left_out(const struct listing *l, const FTSENT *f)
         dc_left_out_add(&t->left, DC_LEFT_SOCKET, NULL, path);
         return true;
     }
-    if (f->fts_info == FTS_D &&
-        f->fts_statp->st_dev != t->root.dev) /* FTS_XDEV stays out of it */
+    /* FTS_XDEV skips the contents of mount points. */
+    if (f->fts_info == FTS_D && f->fts_statp->st_dev != t->root.dev)
         dc_left_out_add(&t->left, DC_LEFT_DIRECTORY, NULL, path);
     return f->fts_level == 1 && dc_is_unused_lost_found(t->root.root, f->fts_name, &t->left);
 }
@@ -540,7 +555,10 @@ size_t dc_tar_file_count(const struct dc_tar_file *t)
     return t->n;
 }
 
-/* FNV-1a of the names from the file up. Its low bits are weak, so the high ones are folded in. */
+/*
+ * Hashes the path components from the file up to the root with FNV-1a. Its low bits are weak,
+ * so the high bits are mixed in.
+ */
 static uint64_t hash_path(const struct dc_tar_file *t, size_t i)
 {
     uint64_t hash = UINT64_C(0xcbf29ce484222325);
@@ -581,7 +599,7 @@ static uint32_t find_file(const struct dc_tar_file *t, uint64_t off)
     return (uint32_t)first;
 }
 
-/* Up to len bytes of one file. */
+/* Reads len bytes at archive offset off, all within entry i. */
 static int read_one(const struct dc_tar_file *t, uint32_t i, struct place *p, uint64_t off,
                     char *to, size_t len, struct dc_err *err)
 {

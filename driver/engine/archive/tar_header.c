@@ -14,7 +14,7 @@ struct header {
 };
 _Static_assert(sizeof(struct header) == DC_TAR_BLOCK_BYTES, "a header is one block");
 
-/* Octal, or GNU's base-256 encoding for a number that does not fit. */
+/* Writes a number in octal or, if it does not fit, in GNU's base-256 encoding. */
 static void put_number(char *field, size_t len, int64_t value)
 {
     uint64_t n = (uint64_t)DC_MAX(value, 0);

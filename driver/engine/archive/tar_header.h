@@ -9,5 +9,8 @@
 /* Enough for a path and a link target of PATH_MAX bytes each. */
 #define DC_TAR_HEADER_MAX (16u << 10)
 
-/* Append the GNU tar header of a file, directory or symbolic link. Returns false if out is full. */
+/*
+ * Append the GNU tar header of a file, directory or symbolic link. Returns false if out is
+ * full.
+ */
 bool dc_tar_add_header(struct dc_buf *out, const struct dc_tar_entry *e);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/unpack.c - read a tar archive and make what it names. */
+/* archive/unpack.c - extracts a tar archive. */
 #include "archive/unpack.h"
 
 #include <archive.h>
@@ -24,14 +24,14 @@
 enum { BLOCK = 512 };
 
 /*
- * The headers of one entry: names and attributes are each below 1 MiB in the library, but a list
- * of holes has no end of its own, and is kept in memory: some 100 bytes for each piece of the file.
- * All in all that is to stay below the 64 MiB of a fill. GNU's first form of the list has 24 bytes a
- * piece, that of pax two lines, which may be short.
+ * Limits on one entry's headers, which keep memory below a fill's 64 MiB. libarchive limits
+ * names and attributes to 1 MiB each, but not the sparse map, which takes about 100 bytes of
+ * memory per extent. In the archive, an extent takes 24 bytes in the old GNU format, and two
+ * possibly short lines in pax.
  */
 #define PIECES_MOST  400000
 #define HEADER_BYTES (10 * DC_MIB)
-/* So much of a file is handed to the disk while the rest comes: the flush at the end is short. */
+/* Start writeback after this many bytes of a file, so that the final flush is short. */
 #define WRITE_BEHIND (8 * DC_MIB)
 
 struct unpack {
@@ -42,23 +42,24 @@ struct unpack {
     struct archive *reader;
     struct deferred_dirs deferred;
     struct overrides overrides;
-    struct file_readback *readback; /* NULL: nothing is read back */
-    uint64_t entries_made; /* a layer may have many more, which are not taken          */
-    uint64_t dir_bytes;    /* that a directory takes in the target                     */
-    uint64_t given;        /* bytes of the archive that were read                      */
-    uint64_t filled;       /* where the last one that is not zero ends                 */
-    uint64_t header_from;  /* what was given when the header at hand began             */
-    uint64_t header_lines; /* that it has                                              */
-    la_int64_t entry_at;   /* where the header begins that was read last               */
-    bool in_header, ended; /* the input has no more                                     */
-    bool is_padded;        /* the library was given zeros after the end of a layer */
-    struct dc_err cause;   /* why reading stopped, when it was not the archive's fault */
+    struct file_readback *readback; /* NULL unless verification is enabled. */
+    uint64_t entries_made;          /* Entries extracted, not counting skipped ones. */
+    uint64_t dir_bytes;             /* Space that one directory takes in the target. */
+    uint64_t given;                 /* Archive bytes read so far. */
+    uint64_t filled;                /* Offset just after the last non-zero byte read. */
+    uint64_t header_from;           /* Archive bytes read when the current header started. */
+    uint64_t header_lines;          /* Newlines read in the current header. */
+    la_int64_t entry_at;            /* Offset of the last header read. */
+    /* Whether a header is being read, and whether the input has ended. */
+    bool in_header, ended;
+    bool is_padded;      /* An end marker was synthesised after the end of an image layer. */
+    struct dc_err cause; /* The error that stopped the read callback, if any. */
     struct ceph_fuse_files ceph_fuse;
 };
 
-/* --- Bytes in --- */
+/* --- Input --- */
 
-/* Where the last byte that is not zero ends; 0: there is none. */
+/* Returns the buffer's length without trailing zeros. */
 static size_t filled_len(const char *p, size_t len)
 {
     enum { PIECE = 4096 };
@@ -113,7 +114,7 @@ static int refuse_header(struct dc_err *err)
                    HEADER_BYTES / DC_MIB, PIECES_MOST);
 }
 
-/* The library's side of it. */
+/* libarchive's read callback. */
 static la_ssize_t reader_more(struct archive *a, void *arg, const void **ret)
 {
     struct unpack *u = arg;
@@ -135,7 +136,8 @@ static la_ssize_t reader_more(struct archive *a, void *arg, const void **ret)
         return -1;
     }
     if (len == 0 && u->options->choose && !u->is_padded) {
-        static const char end_mark[3 * BLOCK]; /* with the rest of the last entry's block */
+        /* Two end blocks, plus padding for the last entry. */
+        static const char end_mark[3 * BLOCK];
 
         u->is_padded = true;
         p = end_mark;
@@ -145,7 +147,7 @@ static la_ssize_t reader_more(struct archive *a, void *arg, const void **ret)
     return (la_ssize_t)len;
 }
 
-/* What the library says, as an error of ours. */
+/* Converts a libarchive failure to *err. */
 static int reader_fail(struct unpack *u, struct dc_err *err)
 {
     const char *text = archive_error_string(u->reader);
@@ -164,11 +166,12 @@ static int reader_fail(struct unpack *u, struct dc_err *err)
                    (long long)u->entry_at, text ? text : "no reason given");
 }
 
-/* --- Entries out --- */
+/* --- Creating entries --- */
 
 /*
- * An entry counts as much as its header. A directory counts what the file system takes for it;
- * but not in a backup, which has to fit a volume of the size of its tar file.
+ * Checks the estimated space against the limit. Each entry counts as one tar block. Directories
+ * also count their size on disk, except in a backup, which must fit into a volume the size of
+ * its tar file.
  */
 static int check_room(const struct unpack *u, struct dc_err *err)
 {
@@ -216,7 +219,7 @@ static int write_at(int fd, const char *p, size_t len, uint64_t off, struct dc_e
     return 0;
 }
 
-/* Pieces where the archive has them; what lies between stays a hole. */
+/* Writes each data extent at its offset, leaving holes in between. */
 static int content_write(struct unpack *u, int fd, uint64_t size, struct dc_err *err)
 {
     const void *p = NULL;
@@ -236,7 +239,8 @@ static int content_write(struct unpack *u, int fd, uint64_t size, struct dc_err 
             return -1;
         behind += len;
         if (behind >= WRITE_BEHIND) {
-            (void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE); /* the flush tells */
+            /* The final flush reports any error. */
+            (void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
             behind = 0;
         }
     }
@@ -253,7 +257,7 @@ static int entry_file(struct unpack *u, const char *path, struct archive_entry *
         return dc_fail(err, DC_CORRUPT, 0, "its size is below zero");
     if (tree_make_file(u->tree, path, &fd, err) != 0)
         return -1;
-    /* First, so that a size that does not fit is known at once. */
+    /* Set the size first, so that an oversized file fails immediately. */
     if (ftruncate(fd, size) != 0)
         return dc_fail(err, tree_kind(errno == EINVAL ? EFBIG : errno), errno,
                        "make it %lld bytes long", (long long)size);
@@ -275,7 +279,7 @@ static int entry_dir(struct unpack *u, const char *path, struct archive_entry *e
     return meta_dir(fd, path, e, u->options, &u->counts->left, &u->deferred, err);
 }
 
-/* What is made by its name alone gets its owner and time by it as well. */
+/* Applies metadata by name, for symlinks and nodes, which are never opened. */
 static int entry_named(struct unpack *u, const char *path, struct archive_entry *e,
                        struct dc_err *err)
 {
@@ -287,7 +291,7 @@ static int entry_named(struct unpack *u, const char *path, struct archive_entry 
     return meta_name(dir, name, e, u->options, &u->counts->left, err);
 }
 
-/* As it is, wherever it leads: the tree goes through none. */
+/* Creates a symlink with any target. This is safe because extraction never follows symlinks. */
 static int entry_symlink(struct unpack *u, const char *path, struct archive_entry *e,
                          struct dc_err *err)
 {
@@ -334,10 +338,11 @@ static int entry_make(struct unpack *u, struct archive_entry *e, const char *nam
     if (overrides_adjust_parents(&u->overrides, u->tree, path, err) != 0)
         return -1;
     u->entries_made++;
-    /* A user's file of this name takes the place of the empty directory that mkfs has made. */
+    /* A user's file named lost+found replaces the empty directory that mkfs created. */
     if (u->options->of_volume && strcmp(path, "lost+found") == 0 &&
         archive_entry_filetype(e) != AE_IFDIR)
-        (void)unlinkat(u->tree->root, path, AT_REMOVEDIR); /* if it stays, the entry says so */
+        /* If this fails, creating the entry reports the error. */
+        (void)unlinkat(u->tree->root, path, AT_REMOVEDIR);
     if (link)
         return entry_link(u, path, link, err);
     switch (archive_entry_filetype(e)) {
@@ -389,18 +394,19 @@ static int entry_of_layer(struct unpack *u, struct archive_entry *e, struct dc_e
 }
 
 /*
- * The library goes on where it did not understand something: a list of holes, say, so that the
- * file would not be what was packed. Names alone may be strange: they stay the bytes they are.
+ * Treats libarchive's warnings as errors: it continues after, say, an unknown sparse map, which
+ * would corrupt the file. Only warnings about name encoding are accepted, since names are kept
+ * as raw bytes.
  */
 static int header_check(struct unpack *u, int rc, struct archive_entry *e, struct dc_err *err)
 {
     const char *name = archive_entry_pathname(e), *text = archive_error_string(u->reader);
     char show[ENTRY_PATH_SHOW];
 
-    if (archive_entry_sparse_count(e) >
-        PIECES_MOST) /* the end of the list came with the rest */
+    /* The read callback misses a sparse map that exceeds the limit in its last buffer. */
+    if (archive_entry_sparse_count(e) > PIECES_MOST)
         return refuse_header(err);
-    if (rc == ARCHIVE_OK || archive_errno(u->reader) == EILSEQ) /* of a name */
+    if (rc == ARCHIVE_OK || archive_errno(u->reader) == EILSEQ) /* EILSEQ is about a name. */
         return 0;
     return dc_fail(err, DC_UNSUPPORTED, 0,
                    "entry %s: its header is not understood in all its details: %s",
@@ -426,7 +432,7 @@ static int entry_take(struct unpack *u, struct archive_entry *e, struct dc_err *
     return dc_wrap(err, "entry %s", entry_path_show(name ? name : "", show));
 }
 
-/* --- The whole --- */
+/* --- The whole archive --- */
 
 static int head_fail(struct unpack *u, struct dc_err *err)
 {
@@ -457,13 +463,15 @@ static int entries_read(struct unpack *u, struct dc_err *err)
         u->entry_at = archive_read_header_position(u->reader);
         if (header_check(u, rc, e, err) != 0 || entry_take(u, e, err) != 0)
             return -1;
-        /* What an entry has beyond what was wanted of it. */
+        /* Skip any unread data of this entry. */
         if (archive_read_data_skip(u->reader) < ARCHIVE_WARN)
             return reader_fail(u, err);
     }
 }
 
-/* After the end mark there may be zeros, and there must be the end mark. */
+/*
+ * Checks that the end marker is present, except in image layers, and that only zeros follow it.
+ */
 static int tail_check(struct unpack *u, struct dc_err *err)
 {
     uint64_t end = (uint64_t)archive_read_header_position(u->reader);
@@ -518,7 +526,7 @@ static int archive_unpack(struct unpack *u, struct dc_err *err)
         (readback && file_readback_compare(readback, err) != 0) ||
         tree_flush_names(u->tree, err) != 0)
         return -1;
-    file_readback_free(&readback); /* it holds files open */
+    file_readback_free(&readback); /* Close the files that verification kept open. */
     u->readback = readback = NULL;
     if (ceph_fuse_flush(&u->ceph_fuse, err) != 0)
         return -1;
@@ -535,7 +543,7 @@ int unpack_run(const struct unpack_input *input, struct tree *t,
                        .counts = counts,
                        .overrides.wanted = &options->overrides,
                        .deferred.root = t->root};
-    /* The library converts names to the locale: in this one they stay as they are. */
+    /* libarchive converts names to the current locale. The C locale leaves them unchanged. */
     locale_t plain = newlocale(LC_ALL_MASK, "C", (locale_t)0);
     locale_t before = plain ? uselocale(plain) : (locale_t)0;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* archive/unpack.h - read a tar archive and make what it names; blocks. */
+/* archive/unpack.h - extracts a tar archive, using blocking I/O. */
 #pragma once
 #include <stdint.h>
 
@@ -7,19 +7,25 @@
 #include "archive/meta.h"
 #include "archive/untar_sink.h"
 
-/* Written by the unpacking thread alone, read by any. */
+/* Progress counters. Only the unpacking thread writes them, but any thread may read them. */
 struct unpack_counts {
     _Atomic uint64_t entries, bytes;
     struct meta_left left;
 };
 
 struct unpack_input {
-    /* Waits for the next bytes, which are valid until the next call. *ret_len 0: there are no more. */
+    /*
+     * Waits for the next input, which stays valid until the next call. Sets *ret_len to 0 at
+     * the end.
+     */
     int (*next)(void *arg, const char **ret, size_t *ret_len, struct dc_err *err);
     void *arg;
 };
 
-/* Unpack all of it below t; nothing of a layer, if t is closed. 0: everything is made, not yet durable. The input may have more bytes afterwards. */
+/*
+ * Extracts the archive below t. If t is closed, an image layer's entries are only reported, not
+ * created. On success all entries exist but may not be durable yet. Unread input may remain.
+ */
 int unpack_run(const struct unpack_input *input, struct tree *t,
                const struct dc_archive_options *options, struct unpack_counts *counts,
                struct dc_err *err);

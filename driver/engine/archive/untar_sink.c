@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * archive/untar_sink.c - a sink that reads a tar archive and unpacks it below a directory.
+ * archive/untar_sink.c - a sink that extracts a tar archive into a directory.
  *
- * Filled buffers go to a thread, and come back when it has read them. Nothing is copied.
+ * Filled buffers are passed to a worker thread without copying, and returned once it has read
+ * them.
  */
 #include "archive/untar_sink.h"
 
@@ -23,27 +24,29 @@ enum { SLOTS_MAX = 64 };
 enum work { WORK_RUNS, WORK_DONE, WORK_FAILED };
 
 struct slot {
-    struct dc_link link; /* on its way to the thread, and back */
-    struct slot *next;   /* while it is free */
+    struct dc_link link; /* Used in the channels to and from the worker thread. */
+    struct slot *next;   /* Links the free list. */
     char *buf;
-    size_t len; /* bytes in it, > 0, while it is on its way */
+    size_t len; /* Bytes in the buffer. Positive while it is in flight. */
 };
 
 struct sink_archive {
-    struct dc_sink k; /* its fd is an eventfd: a buffer is back, or the work has ended */
+    /* k.fd is an eventfd, signalled when a buffer is returned or extraction ends. */
+    struct dc_sink k;
     struct dc_archive_options options;
     char *mem;
     struct slot slots[SLOTS_MAX], *free;
-    bool reported, ended; /* a failure through reap(); dc_sink_end() was called */
+    /* Whether reap() has reported the failure, and whether dc_sink_end() was called. */
+    bool reported, ended;
 
     struct dc_threads thread;
     struct dc_channel filled, read;
     struct unpack_counts counts;
 
-    /* The thread's, while it runs. */
+    /* Owned by the worker thread while it runs. */
     struct tree tree;
-    struct dc_link *held; /* the buffer that it reads */
-    struct dc_err err;    /* anybody's once the work has failed */
+    struct dc_link *held; /* The buffer being read. */
+    struct dc_err err;    /* Other threads may read this once `work` is WORK_FAILED. */
     _Atomic enum work work;
 };
 
@@ -52,11 +55,12 @@ static struct sink_archive *archive_of(struct dc_sink *k)
     return (struct sink_archive *)(void *)k;
 }
 
-/* --- The thread --- */
+/* --- The worker thread --- */
 
 static void wake_owner(const struct sink_archive *s)
 {
-    (void)eventfd_write(s->k.fd, 1); /* only fails when it is full, and then it is readable */
+    /* This only fails if the counter is full, and then the eventfd is readable anyway. */
+    (void)eventfd_write(s->k.fd, 1);
 }
 
 static int read_next(void *arg, const char **ret, size_t *ret_len, struct dc_err *err)
@@ -96,7 +100,7 @@ static void run_thread(void *arg, unsigned index)
     (void)index;
     s->work = work_all(s, &s->err) == 0 ? WORK_DONE : WORK_FAILED;
     wake_owner(s);
-    /* The rest is only given back. */
+    /* Return any remaining buffers unread. */
     while (read_next(s, &p, &len, &cancelled) == 0 && len > 0)
         continue;
 }
@@ -110,7 +114,7 @@ static enum work get_work_state(struct sink_archive *s, struct dc_err *err)
     return at;
 }
 
-/* --- The owner --- */
+/* --- Sink operations --- */
 
 static bool archive_borrow(struct dc_sink *k, struct dc_span *span)
 {
@@ -159,7 +163,7 @@ static int archive_put(struct dc_sink *k, struct dc_span *span, struct dc_err *e
 
 static int archive_submit(struct dc_sink *k, struct dc_err *err)
 {
-    (void)k; /* put has given it to the thread */
+    (void)k; /* archive_put() has already queued the buffer. */
     (void)err;
     return 0;
 }
@@ -169,8 +173,11 @@ static void take_read_slots(struct sink_archive *s)
     struct dc_link *link;
     eventfd_t count;
 
-    (void)eventfd_read(s->k.fd,
-                       &count); /* first: it is written when the queue stops being empty */
+    /*
+     * Reset the eventfd before draining, since it is only signalled when the queue becomes
+     * non-empty.
+     */
+    (void)eventfd_read(s->k.fd, &count);
     while ((link = dc_channel_poll(&s->read))) {
         struct slot *slot = dc_container_of(link, struct slot, link);
 
@@ -268,7 +275,7 @@ static int slots_make(struct sink_archive *s, struct dc_err *err)
     return 0;
 }
 
-/* dir -1: name is a path. name NULL: there is no directory. */
+/* If dir is -1, name is a path. If name is NULL, nothing is extracted. */
 static int open_sink(int dir, const char *name, const struct dc_archive_options *options,
                      struct dc_sink **ret, struct dc_err *err)
 {

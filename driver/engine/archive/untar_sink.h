@@ -1,29 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * archive/untar_sink.h - a sink that reads a tar archive and unpacks it below a directory.
+ * archive/untar_sink.h - a sink that extracts a tar archive into a directory.
  *
- * Taken: v7, ustar, pax and GNU tar, with long names and sparse files, not compressed (decoders
- * stand before the sink). The archive must be whole: one that stops without an end mark (a block
- * of zeros) is refused like one that stops within an entry, and so is anything but zeros behind
- * the end mark, which would be a second archive or damage.
+ * It accepts uncompressed v7, ustar, pax and GNU tar, including long names and sparse files.
+ * Earlier pipeline stages decompress. The archive must have an end marker (a block of zeros)
+ * followed only by zeros, since anything else indicates truncation, damage or a second archive.
  *
- * What an entry may do. Its path leads only downwards, through directories alone: a link on the
- * way, of this archive or older, is never followed. Entries replace files and links of their
- * name, and never change what another name of the same file sees; directories are kept and
- * filled; a directory is never replaced. Symbolic links are made as they are, wherever they lead:
- * root file systems are full of absolute ones. Extended attributes that the file system does not
- * take are left out and counted. Refused, and the fill with them:
+ * Paths only lead downwards through directories, and symlinks are never followed. An entry
+ * replaces a file or link of the same name without affecting its other hard links. Existing
+ * directories are merged, never replaced. Symlinks may point anywhere, because root file
+ * systems are full of absolute ones. Attributes that the file system rejects are skipped and
+ * counted.
  *
- *   BAD_INPUT    no tar, or empty; absolute paths, ".." in a path; names that are too long; hard
- *                links to what is not there; files and links where a path needs a directory
- *   UNSUPPORTED  what has to be asked for: device nodes and fifos; more entries or bytes than
- *                allowed; sockets; access lists by name alone; headers that are not understood
- *                in all their details; what the file system cannot hold
- *   CORRUPT      what is no entry; an archive that is cut, or goes on after its end
- *   NO_SPACE     full disks and quotas, files larger than the file system takes
- *   TARGET_DENIED, NO_MEMORY, DEVICE  what the kernel says to an entry
+ * These errors fail the whole fill:
  *
- * The text names the entry. What was unpacked before stays: the target is then of no use.
+ *   DC_BAD_INPUT    empty or not tar; an absolute or overlong path, or one with "..";
+ *                   a hard link to a missing file; a path through a file or symlink
+ *   DC_UNSUPPORTED  device nodes and FIFOs unless enabled; too many entries or bytes;
+ *                   sockets; ACLs without numeric IDs; headers that are not fully
+ *                   understood; entries that the file system cannot store
+ *   DC_CORRUPT      an invalid entry, a truncated archive, or data after the end
+ *   DC_NO_SPACE     a full disk or quota, or a file too large for the file system
+ *   DC_TARGET_DENIED, DC_NO_MEMORY, DC_DEVICE    other system call failures
+ *
+ * The message names the entry. Entries that were already extracted remain, and the target must
+ * not be used.
  */
 #pragma once
 #include <stdbool.h>
@@ -32,17 +33,17 @@
 
 #include "decant/sink.h"
 
-/* An entry of a layer of an image, as its header has it. */
+/* The header of an entry in a container image layer. */
 struct dc_layer_entry {
-    const char *path; /* of entry_path_clean(); "" is the directory itself */
-    const char *link; /* of a hard link: the same of its target; else NULL */
-    uint64_t size;    /* of a regular file, with its holes */
-    uint32_t mode;    /* as st_mode; a hard link has no type */
+    const char *path; /* Normalised by entry_path_clean(). "" is the root. */
+    const char *link; /* The normalised target of a hard link, otherwise NULL. */
+    uint64_t size;    /* A regular file's size, including holes. */
+    uint32_t mode;    /* Like st_mode. A hard link has no type bits. */
     uint32_t uid, gid;
-    bool is_taken; /* begins as false */
+    bool is_taken; /* Initially false. The callback sets it to extract the entry. */
 };
 
-/* What the user wants to differ from the archive. All zero: nothing. */
+/* The user's filters, owner and permissions for an archive. A zeroed struct changes nothing. */
 struct dc_archive_overrides {
     const char *const *include, *const *exclude; /* borrowed; see patterns.h */
     bool has_owner;
@@ -55,25 +56,31 @@ struct unpack_counts;
 struct unpack_input;
 
 struct dc_archive_options {
-    unsigned slots;       /* buffers, 1..64                                               */
-    size_t slot_bytes;    /* of each                                                      */
-    uint64_t max_bytes;   /* of all files together; 0: no limit. Holes cost nothing       */
-    uint64_t room_bytes;  /* for these and the folders; more is NO_SPACE. 0: no limit     */
-    uint64_t max_entries; /* 0: no limit                                                  */
+    unsigned slots;     /* Number of buffers, 1 to 64. */
+    size_t slot_bytes;  /* Size of each buffer. */
+    uint64_t max_bytes; /* Limit on the total file data, excluding holes. 0 means unlimited. */
     /*
-     * Numeric owners, with set-id bits, security.capability and access lists: for who may give
-     * files away. Without: all belongs to the caller, permissions and sticky bits are kept.
-     * Owners that the storage refuses are counted, and left out with the set-id bits.
+     * Space available for files and directories, or 0 for no limit. Exceeding it fails with
+     * DC_NO_SPACE.
+     */
+    uint64_t room_bytes;
+    uint64_t max_entries; /* 0 means unlimited. */
+    /*
+     * Restore numeric owners, set-ID bits, security.capability and ACLs, which requires
+     * permission to chown. Otherwise the caller owns everything, and only permissions and
+     * sticky bits are kept. If the storage refuses an owner, it is counted and skipped along
+     * with the set-ID bits.
      */
     bool owners;
-    bool xattrs;       /* user.*, and with owners what is named there                  */
-    bool device_nodes; /* and fifos                                                    */
-    bool of_volume;    /* a backup or a clone: also the privileged attributes of attribute.h */
-    bool verify;       /* the content of files is read back: DC_DEVICE when it differs */
+    bool xattrs; /* Restore user.* attributes and, with `owners`, capabilities and ACLs. */
+    bool device_nodes; /* Allow device nodes and FIFOs. */
+    /* The archive is a backup or clone, so restore ATTRIBUTE_PRIVILEGED attributes too. */
+    bool of_volume;
+    bool verify; /* Read files back, and fail with DC_DEVICE if they differ. */
     /*
-     * NULL, or the archive is a layer: as container runtimes have it, paths may begin with a slash, and the end mark may be
-     * missing. Called in the sink's thread before each entry, which is made only if it is taken, with the permissions and owner
-     * that *e has then.
+     * If set, the archive is a container image layer: as in container runtimes, paths may start
+     * with a slash and the end marker is optional. Called on the sink's thread for each entry,
+     * to select it and to adjust its owner and permissions in *e.
      */
     int (*choose)(void *arg, struct dc_layer_entry *e, struct dc_err *err);
     void *arg;
@@ -83,34 +90,41 @@ struct dc_archive_options {
                   const struct dc_archive_options *options, struct unpack_counts *counts,
                   struct dc_err *err);
 };
-/* 8 x 256 KiB, no limits, owners for root alone, xattrs, nothing else. */
+/*
+ * Sets the defaults: eight 256 KiB buffers, no limits, `xattrs`, and `owners` if running as
+ * root.
+ */
 void dc_archive_options_default(struct dc_archive_options *ret);
 
-/* Where the unpacking stands; bytes are of file contents. */
+/* Extraction progress. `bytes` counts file contents only. */
 struct dc_archive_counts {
     uint64_t entries, bytes;
-    /* Extended attributes that the file system has no room for, or does not take at all. */
+    /* Extended attributes skipped because the file system rejected them or had no room. */
     uint64_t attributes_left;
     uint64_t owners_left; /* entries whose owner the storage has refused */
-    char first_left[200]; /* "user.colour of dir/file"; "": none */
+    /* The first skipped attribute, as in "user.colour of dir/file", or "". */
+    char first_left[200];
 };
 
 /*
- * The directory must be there (NOT_FOUND). Reading, unpacking and flushing happen in a thread of
- * the sink's; reap() tells a failure once, then sync() does. k->written counts bytes of the
- * archive. dc_sink_end() must have been called before the sync, which is DONE once all is durable.
+ * Opens a sink for an existing directory, or fails with DC_NOT_FOUND. A worker thread extracts
+ * and flushes. dc_sink_reap() reports a failure once, and dc_sink_sync() reports it again.
+ * `written` counts archive bytes. Call dc_sink_end() before dc_sink_sync(), which returns
+ * DC_SYNC_DONE once everything is durable.
  */
 int dc_sink_archive_open(const char *directory, const struct dc_archive_options *options,
                          struct dc_sink **ret, struct dc_err *err);
 
-/* The same for the directory of this name in dir, which is no link. */
+/*
+ * Like dc_sink_archive_open(), for the subdirectory `name` of dir, which must not be a symlink.
+ */
 int dc_sink_archive_open_below(int dir, const char *name,
                                const struct dc_archive_options *options, struct dc_sink **ret,
                                struct dc_err *err);
 
-/* The same without a directory: options->choose sees each entry, and none is made. */
+/* Opens a sink that only passes each entry to options->choose, without creating anything. */
 int dc_sink_archive_open_dry(const struct dc_archive_options *options, struct dc_sink **ret,
                              struct dc_err *err);
 
-/* k is of dc_sink_archive_open(). For its owner, at any time. */
+/* Gets the progress of an archive sink. Its owner may call this at any time. */
 void dc_sink_archive_counts(struct dc_sink *k, struct dc_archive_counts *ret);
