@@ -12,8 +12,8 @@
 enum dc_interface {
     DC_FOR_LOCAL_COMMAND,  /* decant copy, inspect, push and backups */
     DC_FOR_IMPORT_COMMAND, /* kubectl decant import */
-    DC_FOR_IMPORT,         /* an Import's manifest */
-    DC_FOR_UPLOAD,         /* any client of the gateway */
+    DC_FOR_IMPORT,         /* The manifest of an Import object. */
+    DC_FOR_UPLOAD,         /* Any client that uploads through the gateway. */
     DC_INTERFACE_COUNT
 };
 

@@ -331,7 +331,7 @@ static void recover_released_fields(const char *message, struct dc_err *err)
 {
     static const char answers[] = " answers ";
 
-    /* This must match the wording of version 0.1. */
+    /* Not our text: this must match the messages of version 0.1. */
     if (err->kind == DC_CORRUPT && strstr(message, "the checksum of the source is "))
         (void)dc_err_set_checksum_differs(err);
     for (const char *at = message; (at = strstr(at, answers)) != NULL;) {

@@ -16,10 +16,10 @@
 struct copy_aws {
     char *key_id, *secret, *token;
     char *region, *endpoint;
-    char *process;     /* credential_process */
+    char *process;     /* The credential_process setting. */
     char *role;        /* Set if the credentials come from a role or single sign-on. */
     char *services;    /* Name of the [services] section with the profile's endpoints. */
-    char *no_endpoint; /* ignore_configured_endpoint_urls */
+    char *no_endpoint; /* The ignore_configured_endpoint_urls setting. */
     bool has_profile;  /* The profile was found in one of the files. */
 };
 

@@ -189,7 +189,7 @@ void copy_bar_text(const struct dc_fill_progress *p, const struct copy_rate *r, 
     if (p->state == DC_FILL_OPENING && !ended) {
         char read[DC_SIZE_TEXT];
 
-        /* The image size is known, so this data must be its metadata tables. */
+        /* Once the image size is known, data read while opening is metadata tables. */
         if (p->image > 0 && p->pulled > 0)
             (void)snprintf(ret, room + 1, "reading the tables of the image, %s",
                            dc_size_text(p->pulled, read));

@@ -37,7 +37,7 @@ struct ini_file {
     size_t n;
 };
 
-/* A file that does not exist has no entries. Call ini_done() also after a failure. */
+/* Parses an INI file. A missing file has no entries. Call ini_done() even after a failure. */
 int ini_read(const char *path, struct ini_file *ret, struct dc_err *err);
 void ini_done(struct ini_file *file); /* wipes the text */
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* copy/signals.c - SIGINT and SIGTERM. */
+/* copy/signals.c - a thread that handles SIGINT and SIGTERM. */
 #include "copy/signals.h"
 
 #include <errno.h>

@@ -284,7 +284,8 @@ static int file_take(const char *word, struct copy_source *src, struct dc_err *e
                        "path",
                        word);
     if (strncmp(path, "//", 2) == 0 && path != word) {
-        path += has_prefix(path, "//localhost/") ? strlen("//localhost") : 2; /* RFC 8089, 2 */
+        /* A file: URL may have an empty host or "localhost" (RFC 8089, section 2). */
+        path += has_prefix(path, "//localhost/") ? strlen("//localhost") : 2;
         if (path[0] != '/')
             return dc_fail(err, DC_BAD_INPUT, 0,
                            "SOURCE \"%s\" includes a host; expected file:///PATH or file:PATH",

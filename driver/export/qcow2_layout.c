@@ -13,7 +13,7 @@
 #define REFCOUNTS      (CLUSTER / 2) /* Refcounts per block. */
 #define COPIED         (1ull << 63)  /* Flags a cluster whose refcount is exactly one. */
 #define HEADER_LENGTH  104u
-#define REFCOUNT_ORDER 4u /* 2^4 bits */
+#define REFCOUNT_ORDER 4u /* Refcounts are 2^4 bits wide. */
 
 static uint64_t divide_up(uint64_t n, uint64_t by)
 {

@@ -59,7 +59,7 @@ static int prune_backup(void *arg, struct dc_backup *b, enum dc_prune_turn turn,
         remove_backup(p->catalogue, b, &removed, err) != 0)
         return dc_wrap(err, "delete %s", b->name);
     /*
-     * The deletion found a reason to keep the backup, such as a lock, that listings do not
+     * Deleting may reveal a reason to keep the backup, such as a lock, that listings do not
      * show.
      */
     if (removed.kept[0])

@@ -2,7 +2,8 @@
 /*
  * catalogue/summary.c - stores the cache as compressed JSON:
  *
- *   {SCOPE: {BACKUP: {"all": STAMP, "texts": {...}, "data": STAMP, "needs": [...], "key": KEY}}}
+ *   {SCOPE: {BACKUP: {"all": STAMP, "texts": {...}, "data": STAMP,
+ *                     "needs": [...], "key": KEY}}}
  *
  * A STAMP is a hash of the backup's listing. SCOPE is the format version and a hash of the
  * encryption keys. Only complete backups have "needs".

@@ -80,7 +80,7 @@ static uint64_t add_by_table(const struct dc_crc *c, uint64_t rest, const uint8_
 }
 
 #ifdef __x86_64__
-/* Folds all blocks into one that has the same remainder. */
+/* Folds all blocks into one with the same CRC remainder, and returns the updated CRC state. */
 __attribute__((target("pclmul"))) static uint64_t add_blocks(const struct dc_crc *c,
                                                              uint64_t rest, const uint8_t *p,
                                                              size_t blocks)

@@ -7,7 +7,7 @@
 
 #include "decant/err.h"
 
-#define DC_DIGEST_TEXT 160 /* "sha512:" and 128 hex digits and the NUL, rounded up */
+#define DC_DIGEST_TEXT 160 /* Room for "sha512:", 128 hex digits and the NUL. */
 
 struct dc_digest;
 

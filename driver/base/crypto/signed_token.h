@@ -17,7 +17,7 @@
  * Derives the host name of the pod that receives the data of an Upload ("namespace/name"). The
  * name is used in DNS and in the pod's certificate. Can fail with DC_INTERNAL.
  */
-#define DC_UPLOAD_HOST_SIZE 48 /* "decant-upload-", 32 digits and the NUL */
+#define DC_UPLOAD_HOST_SIZE 48 /* Room for "decant-upload-", 32 hex digits and the NUL. */
 int dc_upload_host(const char *upload, char ret[DC_UPLOAD_HOST_SIZE], struct dc_err *err);
 
 #define DC_PASS_MAX 8192 /* Maximum size of a token, in bytes. */

@@ -22,7 +22,10 @@ static void offer_choices(const char *choices, const char *typed, FILE *out)
     }
 }
 
-/* group: the first word of a two-word command, or NULL. */
+/*
+ * Prints the commands that start with `typed`. `group` is the first word of a two-word command,
+ * or NULL.
+ */
 static void offer_commands(const struct dc_tool *tool, const char *group, const char *typed,
                            FILE *out)
 {

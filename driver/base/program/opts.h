@@ -32,7 +32,7 @@ struct dc_opt {
     const char *name; /* without "--"; NULL ends the table */
     char letter;      /* The short option, such as 'n' for -n, or 0. */
     enum dc_opt_kind kind;
-    void *value;     /* holds the default before parsing */
+    void *value;     /* Receives the value. Holds the default before parsing. */
     const char *arg; /* Placeholder in --help, such as "DIR". NULL for flags. */
     bool required;
     uint64_t min, max; /* Range of a numeric option. A max of 0 means no limit. */
@@ -44,9 +44,9 @@ struct dc_opt {
 
 /* A positional argument. Arguments are assigned in table order. */
 struct dc_word {
-    const char *name;   /* "SOURCE"; NULL ends the table */
+    const char *name;   /* For example "SOURCE". NULL ends the table. */
     const char **value; /* borrowed from argv */
-    const char *help;   /* one paragraph */
+    const char *help;   /* One paragraph of help text. */
     bool optional;      /* If set, all later arguments are optional too. */
 };
 
@@ -55,13 +55,13 @@ struct dc_manual_row {
     const char *term, *text; /* A NULL term ends the table. */
 };
 struct dc_manual_section {
-    const char *title; /* "EXIT STATUS"; NULL ends the table */
+    const char *title; /* For example "EXIT STATUS". NULL ends the table. */
     const struct dc_manual_row *rows;
 };
 
 struct dc_program {
-    const char *name;    /* "decant-node", "decant copy" */
-    const char *summary; /* one line */
+    const char *name;    /* For example "decant-node" or "decant copy". */
+    const char *summary; /* One-line description. */
     const struct dc_opt *opts;
     const struct dc_word *words; /* Positional arguments, or NULL. */
     uint64_t *seen;              /* If not NULL, bit i is set when opts[i] was given. */
@@ -71,8 +71,8 @@ struct dc_program {
 
 /* A program with subcommands, such as "decant copy" and "decant inspect". */
 struct dc_tool {
-    const char *name;    /* "decant" */
-    const char *summary; /* one line */
+    const char *name;    /* The program name, such as "decant". */
+    const char *summary; /* One-line description. */
     /* The subcommands, with full names such as "decant copy". A NULL name ends the table. */
     const struct dc_program *commands;
     const struct dc_manual_section *sections;
@@ -101,7 +101,7 @@ enum dc_opts_answer dc_tool_parse(const struct dc_tool *tool, int argc, char **a
 
 /* The position of the subcommand in argv. */
 struct dc_command_place {
-    const struct dc_program *command; /* NULL: unknown or incomplete */
+    const struct dc_program *command; /* NULL if the command is unknown or incomplete. */
     int first, second; /* indexes of the first two non-option arguments; argc if missing */
     bool is_group;     /* the first argument starts a two-word command */
 };

@@ -21,8 +21,10 @@ struct io_uring_params;
 
 /* Any thread may call these functions. Each blocks until the parent responds. */
 struct dc_broker {
-    /* The first four return a file descriptor, or -1 with errno set. */
-    /* Opens the source, or a file that it references, for reading. */
+    /*
+     * The first four return a file descriptor, or -1 with errno set. open_source() opens the
+     * source, or a file that it references, for reading.
+     */
     int (*open_source)(const char *path);
     int (*open_spill)(void);
     /* Creates an io_uring that can access only the first fill's target, as fixed file 0. */

@@ -2,5 +2,5 @@
 /* base/system/own_program.h - finds the path with which the program can re-execute itself. */
 #pragma once
 
-/* The path to execute. Not to be freed. */
+/* Returns the path for re-executing this program. Do not free it. */
 const char *dc_own_program(void);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* base/text/base64.c - RFC 4648 section 4. */
+/* base/text/base64.c - base64 encoding and decoding (RFC 4648 section 4). */
 #include "base/text/base64.h"
 
 #include <stdbool.h>

@@ -19,7 +19,7 @@ static inline void dc_json_free_at(json_t **j)
 {
     json_decref(*j);
 }
-/* A local that drops its reference at scope end (json_decref accepts NULL). */
+/* Declares a local json_t pointer that is released at the end of its scope. It may be NULL. */
 #define dc_autojson DC_AUTO(dc_json_free_at)
 
 /* Parses a complete document of len bytes. *ret is a new reference. Fails with DC_CORRUPT. */

@@ -34,7 +34,7 @@ void dc_explain_pasted_key(const char *user, const char *password, struct dc_err
 {
     const int status = err->kind == DC_OK ? 0 : dc_err_http_status(err);
 
-    /* Without a user, the password may be a whole key file. */
+    /* Skip credentials without a user name, whose password may be a whole key file. */
     if (!user || (status != 400 && status != 401 && status != 403))
         return;
     const char *in_user = find_paste_error(user), *in_password = find_paste_error(password);

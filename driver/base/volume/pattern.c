@@ -26,7 +26,8 @@ static void make_piece(uint64_t seed, uint64_t off, uint64_t bytes, uint8_t ret[
     if (off == 0 || off / DC_MIB % 2 == 1)
         return;
     for (size_t i = 0; i < PIECE && off + i < bytes; i++) {
-        state = state * 6364136223846793005u + 1442695040888963407u; /* Knuth's generator */
+        /* Knuth's linear congruential generator. */
+        state = state * 6364136223846793005u + 1442695040888963407u;
         ret[i] = (uint8_t)(state >> 56);
     }
 }

@@ -85,7 +85,7 @@ bool dc_is_unused_lost_found(int top, const char *name, struct dc_left_out *l)
         return true;
     }
     DC_AUTO(dc_dir_close_at) DIR *d = fd < 0 ? NULL : fdopendir(fd);
-    /* Either this is a user's file, or the caller will hit and report the same error. */
+    /* If it cannot be opened, it is a user's file, or the caller will report the same error. */
     if (!d)
         return false;
     (void)dc_steal_fd(&fd);

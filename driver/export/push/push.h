@@ -20,7 +20,7 @@
 #include "store/object.h"
 
 struct dc_push_progress {
-    uint64_t sent;            /* bytes of the file that the server has */
+    uint64_t sent;            /* Bytes stored on the server so far. */
     uint64_t resumed;         /* The part of `sent` that was reused from an interrupted push. */
     uint64_t disk, disk_size; /* Disk bytes covered by the data sent, and the disk's size. */
     uint64_t checked;         /* Bytes read back for verification, or 0 before that starts. */

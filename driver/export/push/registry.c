@@ -239,7 +239,7 @@ struct push {
     bool lost_second; /* The registry has already lost an upload at its second chunk once. */
     struct dc_call_stream stream; /* The request body for a monolithic layer upload. */
     char *at;                     /* The URL of the open upload, or NULL. */
-    uint64_t sent;                /* bytes of the layer that the registry has */
+    uint64_t sent;                /* Layer bytes uploaded so far. */
     char digest[DC_DIGEST_TEXT], tar_digest[DC_DIGEST_TEXT];
     struct dc_push_result result;
 };
@@ -390,7 +390,7 @@ static int end_upload(struct push *p, const char *digest, struct dc_err *err)
 
     if (dc_registry_call_run(&p->to, &c, err) == 0)
         return check_blob(p, &c.call, digest, err);
-    /* The registry probably kept only one of the chunks. */
+    /* A 400 after several chunks suggests that the registry kept only one of them. */
     if (c.call.status == STATUS_BAD_REQUEST && p->sent > p->chunk)
         learn_from_refusal(p, c.call.status, err);
     return -1;

@@ -74,7 +74,7 @@ static int check_neighbour(void *arg, const struct dc_object *o, struct dc_err *
     (void)snprintf(there.path, sizeof there.path, "../%.*s/", len, o->name);
     if (strcmp(there.path, s->path) == 0)
         return 0;
-    /* The index is encrypted. */
+    /* If the index is encrypted, read its ETag list instead. */
     if (dc_folder_read(&there, s->index, &index, err) != 0 ||
         (!dc_starts_with(index, "decant-chain ") &&
          dc_folder_read(&there, name_object(&there, DC_BACKUP_ETAGS, name), &etags, err) != 0))

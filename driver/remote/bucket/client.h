@@ -21,7 +21,7 @@
 
 struct dc_bucket {
     struct dc_object_url url;
-    const struct dc_source_spec *login; /* borrowed */
+    const struct dc_source_spec *login; /* The source spec with the credentials. Borrowed. */
     struct dc_bucket_session *session;
 };
 

@@ -51,7 +51,8 @@ static const struct {
     {"SignatureDoesNotMatch", DC_DENIED, "the secret key does not match the access key ID",
      NULL},
     /*
-     * Temporary keys are usually replaced in time, and the next attempt reads the Secret again.
+     * Retryable, because temporary keys are usually rotated and the next attempt reads the
+     * Secret again.
      */
     {"ExpiredToken", DC_UNAVAILABLE,
      "the session token has expired; put new keys where these came from", NULL},

@@ -26,7 +26,7 @@ struct dc_exchange_spec {
     enum dc_bucket_store store;
     const char *url;    /* The token service's endpoint. */
     const char *ca_pem; /* NULL selects the system CAs. */
-    const char *token;  /* never logged */
+    const char *token;  /* The identity token. Never log it. */
     /*
      * For S3, a role ARN. For Google, the email address of a service account to impersonate, or
      * NULL.

@@ -40,7 +40,7 @@ void dc_addresses_free(struct dc_addresses *a); /* NULL is allowed */
 bool dc_addresses_allow(const struct dc_addresses *a, const struct sockaddr *to,
                         const char **ret_rule);
 
-/* Does the policy refuse anything? */
+/* Returns whether the policy has any deny entries. */
 bool dc_addresses_matter(const struct dc_addresses *a);
 /*
  * Returns whether two policies have the same entries in the same order, or both deny nothing.

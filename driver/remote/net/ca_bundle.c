@@ -9,7 +9,7 @@
 
 const char *dc_ca_bundle_find(const char *usual)
 {
-    /* The places where kubectl looks: Go's crypto/x509/root_linux.go. */
+    /* The paths that kubectl tries, from Go's crypto/x509/root_linux.go. */
     static const char *const bundles[] = {
         "/etc/ssl/certs/ca-certificates.crt",                /* Debian, Ubuntu, Gentoo */
         "/etc/pki/tls/certs/ca-bundle.crt",                  /* Fedora */

@@ -176,7 +176,7 @@ static int socket_watch(struct dc_http *http, curl_socket_t fd, int what, struct
         return -1;
     made->next = http->sockets;
     http->sockets = made;
-    /* fails for unknown sockets only */
+    /* This can only fail for an unknown socket. */
     (void)curl_multi_assign(http->multi, fd, dc_steal(made));
     return 0;
 }

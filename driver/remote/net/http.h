@@ -95,7 +95,7 @@ struct dc_http_head {
     uint64_t range_first, range_last; /* Inclusive bounds from Content-Range. */
     /* The total size from Content-Range, also set for a 416. 0 if it is '*' or absent. */
     uint64_t range_total;
-    bool accept_ranges; /* Accept-Ranges: bytes, or a 206 */
+    bool accept_ranges; /* The response has "Accept-Ranges: bytes" or status 206. */
     bool redirected;    /* The response comes from a redirect target. */
     bool foreign;       /* A redirect left the original origin, so credentials were dropped. */
     bool remembered;    /* The request went straight to a cached redirect target. */

@@ -242,7 +242,7 @@ static void correct_status(struct dc_http_head *say)
 {
     const uint64_t len = say->range_last - say->range_first + 1;
 
-    /* A 200 that has passed through a transforming proxy: RFC 9110 section 15.3.4. */
+    /* 203 is a 200 that passed through a transforming proxy (RFC 9110 section 15.3.4). */
     if (say->status == 203)
         say->status = 200;
     /* Some object stores answer a range with 200 and Content-Range: rclone serve s3, lakeFS. */

@@ -198,7 +198,7 @@ static void detect_dead_peer(struct setter *s, uint32_t seconds)
 static void set_limits(struct setter *s, const struct dc_http_spec *spec)
 {
     SET(s, CURLOPT_NOSIGNAL, 1L);
-    SET(s, CURLOPT_QUICK_EXIT, 1L); /* a cancel does not wait for the resolver's thread */
+    SET(s, CURLOPT_QUICK_EXIT, 1L); /* Do not wait for the resolver thread when cancelling. */
     SET(s, CURLOPT_PROTOCOLS_STR, "http,https");
     SET(s, CURLOPT_FOLLOWLOCATION, 0L);
     SET(s, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);

@@ -38,7 +38,7 @@ struct dc_loop {
     atomic_int stop;
     _Atomic uint64_t awake_ns; /* When the last wait ended, or 0 while waiting. */
 
-    struct dc_loop_timer *first, *last; /* earliest first */
+    struct dc_loop_timer *first, *last; /* Armed timers, earliest first. */
     struct dc_loop_hook *hooks[MAX_HOOKS];
     unsigned n_hooks;
 
@@ -56,7 +56,8 @@ static void loop_wake(struct dc_loop *loop)
     uint64_t one = 1;
     ssize_t n = write(loop->wake.fd, &one, sizeof one);
 
-    (void)n; /* fails only when the counter is full, and then the loop is awake anyway */
+    /* The write only fails if the counter is full, and then the loop is awake anyway. */
+    (void)n;
 }
 
 /* Detaches the whole list first, so that newly posted work waits for the next iteration. */
@@ -130,7 +131,7 @@ uint64_t dc_loop_busy_ms(const struct dc_loop *loop)
 
 void dc_loop_stop(struct dc_loop *loop)
 {
-    int saved = errno; /* may be called from a signal handler */
+    int saved = errno; /* Preserve errno, since a signal handler may call this. */
 
     atomic_store(&loop->stop, 1);
     loop_wake(loop);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* net/proxy.c - http_proxy, https_proxy, all_proxy and no_proxy. */
+/* net/proxy.c - implements http_proxy, https_proxy, all_proxy and no_proxy. */
 #include "net/proxy.h"
 
 #include <arpa/inet.h>

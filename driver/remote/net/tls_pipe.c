@@ -136,7 +136,7 @@ void dc_tls_pipe_run(struct dc_tls_pipe *p, int plain)
         bool held = SSL_pending(p->ssl) > 0;
 
         if (!held && poll(fds, 2, -1) < 0)
-            continue; /* interrupted */
+            continue; /* Interrupted by a signal. */
         if (held || fds[0].revents) {
             int n = SSL_read(p->ssl, p->piece, PIECE);
 

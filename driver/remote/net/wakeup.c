@@ -39,7 +39,8 @@ void dc_wakeup_signal(struct dc_wakeup *b)
     uint64_t one = 1;
     ssize_t n = b->loop ? write(b->w.fd, &one, sizeof one) : 0;
 
-    (void)n; /* fails only when the counter is full, and then the loop is awake anyway */
+    /* The write only fails if the counter is full, and then the loop is awake anyway. */
+    (void)n;
 }
 
 void dc_wakeup_close(struct dc_wakeup *b)

@@ -12,7 +12,8 @@ enum {
     DOUBLINGS_MAX = 6, /* Caps the pause at 16 minutes. */
 };
 #define STREAM_FAST (400 * DC_MIB) /* A connection this fast is not being throttled. */
-#define STREAM_SLOW (64 * DC_KIB)  /* below this rate, a trial would take minutes */
+/* Below this rate, testing more connections would take minutes. */
+#define STREAM_SLOW (64 * DC_KIB)
 
 unsigned dc_width_most(unsigned asked)
 {

@@ -26,7 +26,7 @@ struct dc_width {
     uint64_t stream_rate; /* Throughput of a single stream, or 0 if never measured. */
     unsigned parts;       /* Parts completed during the trial. */
     unsigned doubts;      /* Samples in this trial that showed no gain. */
-    uint64_t next_ms;     /* no trial begins before this time */
+    uint64_t next_ms;     /* Earliest time for trying more connections. */
     unsigned pauses; /* Consecutive pauses between trials. Each is twice as long as the last. */
 };
 

@@ -251,7 +251,7 @@ static int request_token(struct dc_registry_client *c, const struct dc_challenge
                           : dc_fail(err, DC_NO_MEMORY, 0, "url of the registry");
 }
 
-/* Answer the challenge in a 401 for a document. */
+/* Handles the authentication challenge of a 401 for a manifest or config. */
 static int log_in(struct dc_registry_client *c, struct dc_err *err)
 {
     struct dc_challenge challenge;
@@ -415,7 +415,7 @@ static void on_call_done(struct dc_call *call)
 
     if (c->asked == ASKED_RENEWAL && is_ok)
         return;
-    /* The current token may stay valid until the next attempt. */
+    /* Retry a failed renewal later. The current token may stay valid until then. */
     if (c->asked == ASKED_RENEWAL)
         dc_loop_timer_arm(c->server.loop, &c->renew, RENEW_AGAIN_S * 1000);
     else if (c->asked == ASKED_DOCUMENT && is_ok)
@@ -426,7 +426,7 @@ static void on_call_done(struct dc_call *call)
 
 static int start_call(struct dc_registry_client *c, enum asked what, struct dc_err *err)
 {
-    /* This cancels a running token renewal, so reschedule it. */
+    /* Starting a call cancels any running token renewal, so reschedule that. */
     if (c->asked == ASKED_RENEWAL && !c->call.over)
         dc_loop_timer_arm(c->server.loop, &c->renew, RENEW_AGAIN_S * 1000);
     dc_call_end(&c->call);

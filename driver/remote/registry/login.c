@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* registry/login.c - challenges and tokens. */
+/* registry/login.c - parses registry authentication challenges and tokens. */
 #include "registry/login.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* registry/manifest.c - indexes, manifests and configs. */
+/* registry/manifest.c - parses OCI indexes, manifests and configs. */
 #include "registry/manifest.h"
 
 #include <ctype.h>

@@ -16,7 +16,7 @@
 #define DC_REGISTRY_SCHEME "docker://"
 #define DC_DISK_NAME       128
 #define DC_REFERENCE_TEXT  (264 + 256 + 140)
-#define DC_OCI_DIGEST      136 /* "sha512:", 128 digits and the NUL */
+#define DC_OCI_DIGEST      136 /* Room for "sha512:", 128 hex digits and the NUL. */
 
 struct dc_reference {
     char host[264]; /* The "HOST" or "HOST:PORT" to connect to. */

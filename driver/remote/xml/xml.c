@@ -184,7 +184,7 @@ const char *dc_xml_text(const struct dc_xml_element *e, const char *name)
     return get_text(dc_xml_child(e, name));
 }
 
-/* The element after `at` in the document's order; NULL: none follows inside top. */
+/* Returns the element after `at` in document order, or NULL at the end of top's subtree. */
 static const struct dc_xml_element *walk_on(const struct dc_xml_element *top,
                                             const struct dc_xml_element *at)
 {

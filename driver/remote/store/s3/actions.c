@@ -172,7 +172,7 @@ static int take_hold(struct s3_call *s, struct dc_err *err)
 static void excuse_hold(struct s3_call *s, struct dc_err *err)
 {
     excuse_retention(s, err);
-    if (s3_has_code(s, "NoSuchObjectLegalHold")) /* SeaweedFS */
+    if (s3_has_code(s, "NoSuchObjectLegalHold")) /* SeaweedFS uses this code. */
         dc_err_clear(err);
 }
 

@@ -16,7 +16,7 @@
 #include "location/kinds.h"
 #include "net/url.h"
 
-#define PAGE_MAX (4 * DC_MIB) /* 1,000 keys of 1,024 bytes, each of which may be escaped */
+#define PAGE_MAX (4 * DC_MIB) /* Room for a page of 1,000 fully escaped keys of 1,024 bytes. */
 
 static struct s3_store *store_of(struct dc_store *s)
 {
