@@ -21,7 +21,7 @@ static bool count_entry(void *arg, const char *path, uint64_t size)
 
     c->survey.bytes += size;
     c->survey.entries++;
-    /* The last two are the descriptors of an OVA and an XVA. */
+    /* An .ovf file is the descriptor of an OVA, and ova.xml that of an XVA. */
     c->survey.disks += dc_name_is_disk(path) || dc_name_is_ova(path) ||
                        cli_has_extension(path, ".ovf") || strcmp(path, "ova.xml") == 0;
     return c->survey.disks == 0 || !c->stops_at_disk;
@@ -37,7 +37,8 @@ static int run_survey(const struct dc_task_call *call, struct dc_buf *output,
         return dc_fail(err, DC_DEVICE, errno, "cannot open the archive");
     if (dc_archive_survey(fd, count_entry, &c, err) != 0)
         return -1;
-    (void)dc_buf_add(output, &c.survey, sizeof c.survey); /* dc_task_run() reports a failure */
+    /* dc_task_run() reports a failure to append. */
+    (void)dc_buf_add(output, &c.survey, sizeof c.survey);
     return 0;
 }
 

@@ -10,6 +10,9 @@ struct cli_survey {
 
 extern const struct dc_task cli_survey_task;
 
-/* With stops_at_disk, the counts end at the first entry that is named like a disk image. */
+/*
+ * Count the bytes, entries and disk images in the archive at `path`. With `stops_at_disk`, stop
+ * at the first entry that is named like a disk image.
+ */
 int cli_survey_archive(struct cli_session *s, const char *path, bool stops_at_disk,
                        struct cli_survey *ret, struct dc_err *err);

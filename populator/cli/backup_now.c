@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/backup_now.c - decant backup: change spec.backupRequest of a schedule, and follow its snapshot into the buckets. */
+/*
+ * cli/backup_now.c - decant backup: sets spec.backupRequest of a scheduled WorkloadSnapshot,
+ * and can wait until the new snapshot is stored.
+ */
 #include "cli/commands.h"
 
 #include <stdio.h>
@@ -9,9 +12,9 @@
 #include "cli/cluster_session.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 
-#define TRIES 5 /* against other writers of the schedule */
+#define TRIES 5 /* Maximum attempts when the update conflicts with another writer. */
 
-/* --- How far it is --- */
+/* --- Progress of the backup --- */
 
 static const char *get_message(const json_t *object, const char *type)
 {
@@ -54,12 +57,15 @@ static bool is_export_of(const json_t *export, const json_t *schedule)
            dc_json_at(export, "spec.destination") && !dc_json_is_deleting(export);
 }
 
-/* These problems do not pass with time, and the destination of an export cannot be edited. */
+/*
+ * Whether the export reports a permanent problem with its destination. Waiting does not help,
+ * because the destination is immutable.
+ */
 static bool has_unusable_destination(const json_t *export, const char *snapshot)
 {
     const json_t *ready = cli_get_condition(export, "Ready");
     const char *storing = dc_json_str(export, "status.storing.name");
-    /* An earlier snapshot whose prefix is taken is skipped. */
+    /* If the prefix of an earlier snapshot is taken, the export skips only that snapshot. */
     const bool is_about_another = storing && strcmp(storing, snapshot) != 0;
 
     return (dc_json_text_is(ready, "reason", "FolderTaken") && !is_about_another) ||
@@ -113,8 +119,10 @@ struct request {
     struct cli_session session;
     const struct cli_settings *settings;
     const char *ns;
-    char before[DC_SCHEDULED_NAME_SIZE];   /* status.lastRequest.name when it was made */
-    char snapshot[DC_SCHEDULED_NAME_SIZE]; /* "": not known yet */
+    /* The value of status.lastRequest.name before this request. */
+    char before[DC_SCHEDULED_NAME_SIZE];
+    /* Name of the new snapshot, or "" until it is known. */
+    char snapshot[DC_SCHEDULED_NAME_SIZE];
 };
 
 static enum dc_kube_answer read_snapshot(struct request *r, const char *name, json_t **ret,
@@ -126,7 +134,10 @@ static enum dc_kube_answer read_snapshot(struct request *r, const char *name, js
     return cli_ask_one(&r->session, &get, ret, err);
 }
 
-/* Whichever request the schedule takes up next, its snapshot is later than this one. */
+/*
+ * Set spec.backupRequest to the current time. Another user may overwrite it, which is harmless:
+ * the snapshot for that request is also taken after this call.
+ */
 static int make_request(struct request *r, struct dc_err *err)
 {
     enum dc_kube_answer answer = DC_KUBE_CONFLICT;

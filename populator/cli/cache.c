@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/cache.c - decant cache: what the caches of Imports hold. Field names: deploy/crds/imports.yaml. */
+/*
+ * cli/cache.c - decant cache: shows the cached volumes of Imports. The fields are defined in
+ * deploy/crds/imports.yaml.
+ */
 #include "cli/commands.h"
 
 #include "base/num.h"
@@ -7,7 +10,10 @@
 #include "cli/cluster_session.h"
 #include "kube/object.h"
 
-/* Of an Import that no controller has reported on, too. A new reference; NULL: out of memory. */
+/*
+ * Summarise the cache of an Import, which may have no status yet. Returns a new reference, or
+ * NULL if out of memory.
+ */
 static json_t *make_item(const json_t *import)
 {
     const json_t *cache = dc_json_at(import, "status.cache");

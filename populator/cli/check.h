@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/check.h - decant doctor: from an observation of a cluster to what is wrong with the installation. Pure.
+ * cli/check.h - the checks of decant doctor, which turn the observed state of a cluster into
+ * findings.
  *
- * Each check of what every installation has reports at least one finding of its topic.
+ * Only cli_check_leftovers() does I/O. Each check of a mandatory component reports at least one
+ * finding.
  */
 #pragma once
 #include <stdbool.h>
@@ -17,7 +19,7 @@
 
 /* --- Findings --- */
 
-/* Level, its word, and what it means. */
+/* Severity levels of findings: enum suffix, printed label and description. */
 #define CLI_LEVELS(X)                                                 \
     X(OK, "ok", "as it should be")                                    \
     X(NOTE, "note", "works, but needs attention")                     \
@@ -31,46 +33,53 @@ enum cli_level {
 
 struct cli_finding {
     enum cli_level level;
-    const char *topic; /* one word, static                     */
-    char *text;        /* one sentence                         */
-    char *advice;      /* what to do about it; NULL: nothing   */
+    const char *topic; /* A static string of one word, such as "tls". */
+    char *text;        /* The finding, in one sentence. */
+    char *advice;      /* Suggested remedy, or NULL. */
 };
 
 #define CLI_FINDINGS_MAX 256
 struct cli_findings {
     struct cli_finding item[CLI_FINDINGS_MAX];
     size_t n;
-    size_t lost; /* more than fit in, or out of memory */
+    size_t lost; /* Findings dropped because the array was full or memory ran out. */
 };
 
-/* One more. advice NULL: none; else it follows the text's arguments' own formatting: plain text. */
+/* Add a finding with printf-style text. `advice` is copied verbatim, and may be NULL. */
 void cli_add_finding(struct cli_findings *f, enum cli_level level, const char *topic,
                      const char *advice, const char *fmt, ...)
     __attribute__((format(printf, 5, 6)));
 void cli_findings_done(struct cli_findings *f);
 
 size_t cli_findings_count(const struct cli_findings *f, enum cli_level level);
-/* For a terminal of so many columns (0: lines have no end). */
+/* Format the findings as text, wrapped at `columns`, or unwrapped if that is 0. */
 void cli_findings_text(const struct cli_findings *f, unsigned columns, struct dc_buf *out);
-/* A new reference; NULL: out of memory. */
+/* Return the findings as a new JSON object, or NULL if out of memory. */
 json_t *cli_findings_json(const struct cli_findings *f);
 
-/* --- The observation, and the checks --- */
+/* --- Observed cluster state, and the checks --- */
 
 enum cli_object {
-    CLI_WEBHOOKS,   /* of deploy/cdi/virtctl */
-    CLI_UPLOAD_API, /* its APIService */
+    CLI_WEBHOOKS,   /* The MutatingWebhookConfiguration from deploy/cdi/virtctl. */
+    CLI_UPLOAD_API, /* The APIService from deploy/cdi/virtctl. */
     CLI_NS_SYSTEM,
     CLI_NS_VOLUMES,
     CLI_LEASE,
-    CLI_WORKER_TEMPLATE, /* worker pods are made of it: a PodTemplate               */
+    CLI_WORKER_TEMPLATE, /* The PodTemplate for worker pods. */
     CLI_SECRET_CONTROLLER,
     CLI_SECRET_NODE,
     CLI_SECRET_GATEWAY,
-    CLI_DEPLOYMENT, /* last: the controller's, which is found by its label      */
+    /*
+     * The controller's Deployment. Must be last, because it is found by label instead of by
+     * name.
+     */
+    CLI_DEPLOYMENT,
     CLI_OBJECTS,
 };
-/* Arrays. PODS: those of controller and agents. PLUGIN_PODS: of the node plugins of CSI drivers. */
+/*
+ * The lists that decant doctor reads. CLI_PODS has the pods of the controller, agents and
+ * gateways, and CLI_PLUGIN_PODS those of CSI node plugins.
+ */
 enum cli_listed {
     CLI_PODS,
     CLI_NODES,
@@ -86,14 +95,17 @@ enum cli_listed {
     CLI_LISTS,
 };
 
-/* A right that an account needs, or must not have. Strings are borrowed from the manifests. */
+/*
+ * An RBAC permission that a ServiceAccount needs, or must not have. Strings are borrowed from
+ * the manifests.
+ */
 struct cli_right {
-    const char *account;          /* in the namespace of the installation */
-    const char *ns;               /* NULL: all                            */
-    const char *group, *resource; /* as in RBAC: "imports/status"         */
-    const char *name;             /* NULL: whatever it is called          */
+    const char *account;          /* A ServiceAccount in Decant's namespace. */
+    const char *ns;               /* NULL for all namespaces. */
+    const char *group, *resource; /* As in an RBAC rule, such as "imports/status". */
+    const char *name;             /* NULL for any object name. */
     const char *verb;
-    bool needed; /* else: must not be there */
+    bool needed; /* False if the account must not have this permission. */
 };
 #define CLI_RIGHTS_MAX 256
 struct cli_rights {
@@ -102,22 +114,28 @@ struct cli_rights {
     json_t *manifests;
 };
 /*
- * All of them, as the roles of deploy/rbac give them for these namespaces. *ret must be released,
- * whatever comes of it. DC_NO_MEMORY. Roles that the controller's Deployment shows to be unused
- * are left out; it may be NULL.
+ * List the permissions that the roles in deploy/rbac grant in the given namespaces. If the
+ * controller's `deployment` is not NULL, omit the roles that its options make unnecessary. *ret
+ * needs cli_rights_done() even after a failure (DC_NO_MEMORY).
  */
 int cli_rights_read(const char *ns, const char *volumes_ns, const json_t *deployment,
                     struct cli_rights *ret, struct dc_err *err);
 void cli_rights_done(struct cli_rights *r);
-/* Those manifests as they were when this was built: YAML, several documents. CMakeLists.txt. */
+/*
+ * The manifests in deploy/rbac as multi-document YAML, embedded at build time by
+ * CMakeLists.txt.
+ */
 extern const char cli_rbac[];
-/* The body of a SubjectAccessReview; a new reference, NULL: out of memory. */
+/* Return a new SubjectAccessReview for the permission, or NULL if out of memory. */
 json_t *cli_right_review(const struct cli_right *right, const char *ns);
 
-/* The CRDs of this version, likewise. */
+/* This version's CRDs as multi-document YAML, embedded at build time. */
 extern const char cli_crds[];
 
-/* An optional controller: the kind that it serves, and one that it may list only with its roles. */
+/*
+ * An optional controller, which serves `kind`. Permission to list `role_kind` shows that its
+ * RBAC roles are installed.
+ */
 struct cli_part {
     const char *controller;
     enum dc_kube_kind kind, role_kind;
@@ -130,16 +148,23 @@ struct cli_observation {
     int64_t now_ms;
     uint64_t patience_s;
     struct cli_question object[CLI_OBJECTS];
-    struct cli_question list[CLI_LISTS];       /* body: an array                      */
-    json_t *crd_manifests;                     /* cli_crds, as an array */
-    struct cli_question crd[DC_KUBE_KINDS];    /* of the kinds that have a manifest */
-    struct cli_question part_right[CLI_PARTS]; /* whether the controller may list role_kind */
-    struct cli_question work[DC_ACTIVE_KINDS]; /* The objects of each of dc_active_kinds. */
+    struct cli_question list[CLI_LISTS]; /* Each `body` is an array of objects. */
+    json_t *crd_manifests;               /* cli_crds, parsed into an array. */
+    /* The installed CRD of each kind in `crd_manifests`. */
+    struct cli_question crd[DC_KUBE_KINDS];
+    /* For each optional controller, an access review for listing its `role_kind`. */
+    struct cli_question part_right[CLI_PARTS];
+    /* The listed objects of each kind in dc_active_kinds. */
+    struct cli_question work[DC_ACTIVE_KINDS];
     struct cli_question pod_events; /* The controller's events about the pods of agents. */
-    json_t *gateway_failures; /* The name of a gateway's pod -> its page /failing, or null. */
+    /* Maps the name of each gateway pod to its response to GET /failing, or to null. */
+    json_t *gateway_failures;
     struct cli_rights rights;
-    struct cli_question *right; /* one for each of them                       */
-    /* One for each of CLI_PODS, with the page /confinement of the agents that were asked. NULL: the pods are not known. */
+    struct cli_question *right; /* One access review for each entry of `rights`. */
+    /*
+     * The agents' responses to GET /confinement, indexed like the CLI_PODS list. NULL if no
+     * pods are known.
+     */
     struct cli_question *confinement;
 };
 
@@ -160,37 +185,48 @@ void cli_check_plugins(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_devices(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_claims(const struct cli_observation *s, struct cli_findings *f);
 void cli_check_kept_volumes(const struct cli_observation *s, struct cli_findings *f);
-/* Unreachable agents, failing gateways, and stuck objects other than PVCs. */
+/* Report unreachable agents, failing gateways, and stuck objects other than PVCs. */
 void cli_check_stuck(const struct cli_observation *s, struct cli_findings *f);
 
-/* For a cluster without an installation: reports what an earlier one has left in the way. */
+/* On a cluster without Decant, report harmful leftovers of an earlier installation. */
 void cli_check_leftovers(struct cli_session *session, struct cli_findings *f);
 
-/* --- For the checks --- */
+/* --- Helpers for the checks --- */
 
 /*
- * Whether there is an answer to look at. Else it is reported: SKIPPED where the person may not look,
- * WRONG with advice where it is not there (advice NULL: that is reported by nobody).
+ * Return whether the request succeeded. If not, add a finding: CLI_SKIPPED if access was
+ * denied, and CLI_WRONG otherwise. A missing object is reported only if `advice` is not NULL.
  */
 bool cli_usable(const struct cli_question *q, const char *topic, const char *what,
                 const char *advice, struct cli_findings *f);
-/* Of this version; NULL: Decant does not serve the kind. */
+/* Return this version's CRD for `kind`, or NULL if Decant does not serve that kind. */
 const json_t *cli_crd_manifest(const struct cli_observation *s, enum dc_kube_kind kind);
-/* Each value that the containers of a Deployment get for an option. A new array; NULL: out of memory. */
+/*
+ * Return a new array of the values of a command-line option in the Deployment's containers, or
+ * NULL if out of memory.
+ */
 json_t *cli_option_values(const json_t *deployment, const char *option);
 bool cli_is_feature_disabled(const json_t *deployment, const char *feature);
 bool cli_is_by_helm(const struct cli_observation *s);
-/* How to install what is missing or old, by what has installed the rest. */
+/*
+ * Return the Helm or kubectl command that repairs the installation, depending on how Decant was
+ * installed.
+ */
 const char *cli_install_advice(const struct cli_observation *s);
-/* Since when a Lease was not renewed beyond its time; below 0: somebody leads. */
+/* Return the milliseconds since the Lease expired, or a negative value if it is still held. */
 int64_t cli_lease_stale_ms(const json_t *lease, int64_t now_ms);
-/* Whether the leader's Lease is fresh. */
+/* Whether a controller holds an unexpired leader election Lease. */
 bool cli_leads(const struct cli_observation *s);
-/* Why a pod is not ready, as its containers or the scheduler say it. */
+/*
+ * Write the reason why a pod is not ready to `ret`, based on its container states and
+ * conditions.
+ */
 void cli_pod_why(const json_t *pod, char *ret, size_t size);
-/* Adds that as a finding. */
+/* Add a finding that explains why the pod is not ready. */
 void cli_report_pod(const json_t *pod, const char *topic, struct cli_findings *f);
-/* Where a pod is to be asked for its page /confinement; 0: it is not. */
+/*
+ * Return the HTTP port on which a ready agent pod serves /confinement, or 0 for any other pod.
+ */
 int64_t cli_confinement_port(const json_t *pod);
 /* Whether a DaemonSet runs the node plugin of a CSI driver. */
 bool cli_is_plugin(const json_t *daemonset);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/check_bundles.c - whether the agents that CSI drivers bring along can be found. */
+/* cli/check_bundles.c - checks the node agents that are bundled with CSI drivers. */
 #include <string.h>
 
 #include "cli/check.h"

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/check_confinement.c - where agents parse images, and what their confinement lacks. */
+/*
+ * cli/check_confinement.c - checks whether the node agents parse images in a complete sandbox.
+ */
 #include "cli/check.h"
 
 #include <string.h>
@@ -30,7 +32,7 @@ int64_t cli_confinement_port(const json_t *pod)
     return 0;
 }
 
-/* The agents of which one thing is to be said, and the first of them. */
+/* The number of agents with the same sandbox status, and details of the first one. */
 struct group {
     size_t n;
     const char *node, *detail;
@@ -47,7 +49,7 @@ static void add_agent(struct group groups[GROUPS], const json_t *pod,
                              ? q->err.msg
                              : "it has no port http, or its answer is not understood";
 
-    /* Agents of 0.1.0 lack the page. */
+    /* Agents of version 0.1.0 do not serve /confinement. */
     if (q->answer == DC_KUBE_NOT_FOUND || dc_json_text_is(q->body, "mode", "off")) {
         g = &groups[UNCONFINED];
     } else if (missing) {
@@ -66,7 +68,7 @@ void cli_check_confinement(const struct cli_observation *s, struct cli_findings 
     const json_t *pod;
     size_t i, n = 0;
 
-    if (!s->confinement) /* the check of the agents says why */
+    if (!s->confinement) /* cli_check_agents() reports why there are no pods. */
         return;
     json_array_foreach (s->list[CLI_PODS].body, i, pod) {
         if (!is_ready_agent(pod))

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/check_install.c - checks of what was applied to the cluster: namespaces, RBAC and certificates. */
+/*
+ * cli/check_install.c - checks of what was applied to the cluster: namespaces, RBAC and
+ * certificates.
+ */
 #include "cli/check.h"
 
 #include <stdio.h>
@@ -36,7 +39,7 @@ bool cli_usable(const struct cli_question *q, const char *topic, const char *wha
     return false;
 }
 
-/* Helm says so on what it has made. */
+/* Helm annotates the objects that it creates. */
 bool cli_is_by_helm(const struct cli_observation *s)
 {
     return dc_json_annotation(s->object[CLI_DEPLOYMENT].body, "meta.helm.sh/release-name");
@@ -113,16 +116,19 @@ void cli_check_namespaces(const struct cli_observation *s, struct cli_findings *
         cli_add_finding(f, CLI_OK, "namespaces", NULL, "%s and %s exist", s->ns, s->volumes_ns);
 }
 
-/* --- What the accounts may do, as the API server says --- */
+/* --- RBAC permissions of the ServiceAccounts --- */
 
 #define AGENT "decant-node"
 
-/* The agents have no business with the API: the worst that somebody may have given them. */
+/*
+ * Agents need no Kubernetes permissions. These are the most dangerous ones that they might have
+ * been granted.
+ */
 static const struct {
     const char *resource, *verb;
 } agent[] = {{"secrets", "get"}, {"persistentvolumeclaims", "patch"}, {"pods", "list"}};
 
-/* --- The manifests --- */
+/* --- Reading permissions from the manifests --- */
 
 static void add_right(struct cli_rights *r, const struct cli_right *right)
 {
@@ -130,7 +136,7 @@ static void add_right(struct cli_rights *r, const struct cli_right *right)
         r->right[r->n++] = *right;
 }
 
-/* Each verb of a rule, for one group, resource and name. */
+/* Add one permission for each verb of the RBAC rule. */
 static void add_verbs(struct cli_rights *r, const json_t *rule, struct cli_right right)
 {
     const json_t *verb;
@@ -180,7 +186,7 @@ static void add_role(struct cli_rights *r, const json_t *role, const char *ns,
     const json_t *rule;
     size_t i;
 
-    if (!binding) /* a role that administrators bind for their users */
+    if (!binding) /* A role without a binding is meant for administrators to grant to users. */
         return;
     if (in)
         right.ns = strcmp(in, "decant-volumes") == 0 ? volumes_ns : ns;
@@ -234,7 +240,7 @@ void cli_rights_done(struct cli_rights *r)
     r->n = 0;
 }
 
-/* --- Questions and answers --- */
+/* --- Access reviews --- */
 
 json_t *cli_right_review(const struct cli_right *r, const char *ns)
 {
@@ -250,7 +256,7 @@ json_t *cli_right_review(const struct cli_right *r, const char *ns)
                      r->name, "verb", r->verb);
 }
 
-/* "patch imports/status", "update secrets decant-ca in decant-system" */
+/* Describe a permission, such as "update secrets decant-ca in decant-system". */
 static void name_right(const struct cli_right *r, char *ret, size_t size)
 {
     (void)snprintf(ret, size, "%s %s%s%s%s%s", r->verb, r->resource, r->name ? " " : "",
@@ -286,7 +292,7 @@ void cli_check_rights(const struct cli_observation *s, struct cli_findings *f)
     for (size_t i = 0; i < s->rights.n; i++) {
         if (!cli_usable(&s->right[i], "rights", "the permissions of the ServiceAccounts", NULL,
                         f))
-            return; /* one of all is reported: the others have the same reason */
+            return; /* The remaining access reviews would report the same error. */
         check_one(s, i, &good, f);
     }
     if (good == s->rights.n)
@@ -296,9 +302,12 @@ void cli_check_rights(const struct cli_observation *s, struct cli_findings *f)
             AGENT);
 }
 
-/* --- The certificates by which controller and agents know each other --- */
+/* --- Certificates for mutual TLS --- */
 
-/* What the controller makes it renews after two thirds of its life. */
+/*
+ * Remaining validity at which renewal is overdue. The controller renews its certificates after
+ * two thirds of their lifetime.
+ */
 #define LATE(life_s) ((life_s) / 6)
 #define MANAGED_BY   DC_KUBE_GROUP "/managed-by"
 
@@ -314,7 +323,10 @@ void cli_check_rights(const struct cli_observation *s, struct cli_findings *f)
 
 static const char *const keys[] = {"ca.crt", "tls.crt", "tls.key"};
 
-/* A key of a Secret as text; NULL: it is not there or is none. */
+/*
+ * Return the decoded value of a Secret's key, or NULL if it is missing or invalid. The caller
+ * frees it.
+ */
 static char *secret_text(const json_t *secret, const char *key)
 {
     const char *coded =
@@ -354,7 +366,10 @@ static void check_dates(const struct dc_x509 *cert, const char *name, const char
     }
 }
 
-/* *ret_cert: tls.crt as text, for the other side's look at it. */
+/*
+ * Check a TLS Secret. Returns its ca.crt and tls.crt in *ret_ca and *ret_cert, for
+ * check_trust().
+ */
 static void check_secret(const struct cli_observation *s, enum cli_object which,
                          const char *name, char **ret_ca, char **ret_cert,
                          struct cli_findings *f)
@@ -384,7 +399,10 @@ static void check_secret(const struct cli_observation *s, enum cli_object which,
     *ret_cert = dc_steal(pem);
 }
 
-/* The one side's authorities must have signed the other's certificate; NULL: reported already. */
+/*
+ * Check that `cert` is signed by `ca`. If either is NULL, the problem has already been
+ * reported.
+ */
 static void check_trust(const char *who, const char *ca, const char *whom, const char *cert,
                         const char *secrets, struct cli_findings *f)
 {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/check_kinds.c - checks of the kinds that Decant serves: whether their CRDs are of this version, which controllers
- * are off, and what is left of the optional ones. A controller decides in runtime/process/controllers.c.
+ * cli/check_kinds.c - checks for outdated CRDs, disabled controllers, and leftovers of optional
+ * features.
+ *
+ * The controller's own decision to serve a kind is in runtime/process/controllers.c.
  */
 #include "cli/check.h"
 
@@ -40,7 +42,11 @@ static bool is_in_group(enum dc_kube_kind kind, const char *group)
     return strcmp(dc_kube_resource(kind)->group, group) == 0;
 }
 
-/* An API group has one owner: CDI's CRD of the kind CDI has no label of its own, and may have got ours by mistake. */
+/*
+ * Whether another project owns any CRD in the kind's API group. The whole group is checked,
+ * because CDI's CRD for the kind CDI has no label of its own and may have received Decant's by
+ * mistake.
+ */
 static bool is_foreign(const struct cli_observation *s, enum dc_kube_kind kind)
 {
     for (enum dc_kube_kind k = 0; k < DC_KUBE_KINDS; k++)
@@ -71,7 +77,10 @@ static const char *advise_on_crd(const struct cli_observation *s, enum dc_kube_k
 
 /* --- CRDs --- */
 
-/* The name of a field that the schema `has` lacks, at any depth; NULL: none. */
+/*
+ * Return the name of a field, at any depth, that is in the schema `wanted` but not in `has`, or
+ * NULL.
+ */
 /* NOLINTNEXTLINE(misc-no-recursion): no deeper than our own manifests */
 static const char *find_missing_field(const json_t *wanted, const json_t *has)
 {
@@ -133,7 +142,7 @@ void cli_check_crds(const struct cli_observation *s, struct cli_findings *f)
         if (cli_usable(q, "crds", what, advise_on_crd(s, kind), f))
             good += check_crd(s, kind, what, f);
         else if (q->answer == DC_KUBE_DENIED)
-            return; /* the others have the same reason */
+            return; /* Access to the other CRDs would be denied too. */
     }
     if (good == n)
         cli_add_finding(f, CLI_OK, "crds", NULL,
@@ -142,7 +151,7 @@ void cli_check_crds(const struct cli_observation *s, struct cli_findings *f)
                         n);
 }
 
-/* --- Controllers that are off --- */
+/* --- Disabled controllers --- */
 
 static void check_part(const struct cli_observation *s, size_t i, const json_t *disabled,
                        struct cli_findings *f)
@@ -175,7 +184,10 @@ static void check_part(const struct cli_observation *s, size_t i, const json_t *
                         part->controller, name);
 }
 
-/* Helm never deletes CRDs, and kubectl apply does not delete roles either. */
+/*
+ * Report the leftover CRD or role of a disabled feature. Helm never deletes CRDs, and kubectl
+ * apply does not delete roles either.
+ */
 static void check_disabled_part(const struct cli_observation *s, size_t i,
                                 struct cli_findings *f)
 {
@@ -209,7 +221,7 @@ void cli_check_parts(const struct cli_observation *s, struct cli_findings *f)
             check_part(s, i, disabled, f);
 }
 
-/* --- What makes the API server call the gateway --- */
+/* --- The gateway's webhook and APIService --- */
 
 #define REMOVE "kubectl delete -k deploy/cdi/virtctl, or set cdi.enabled=false in the chart"
 

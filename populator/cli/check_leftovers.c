@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/check_leftovers.c - finds what still affects the cluster after Decant's namespace was deleted. */
+/*
+ * cli/check_leftovers.c - finds what still affects the cluster after Decant's namespace was
+ * deleted.
+ */
 #include "cli/check.h"
 
 #include <fnmatch.h>

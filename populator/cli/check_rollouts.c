@@ -17,7 +17,10 @@ static bool is_overdue(const struct cli_observation *s, const json_t *pod)
            s->now_ms - since_ms >= (int64_t)s->patience_s * 1000;
 }
 
-/* A limit is a number of pods, or a percentage of the nodes that Kubernetes rounds up. */
+/*
+ * Return maxUnavailable or maxSurge as a number of pods. A percentage is rounded up, as in
+ * Kubernetes.
+ */
 static int64_t get_limit(const json_t *set, const char *name)
 {
     const json_t *limit =

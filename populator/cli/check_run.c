@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/check_run.c - checks that a controller, gateways, agents and node plugins run. */
+/*
+ * cli/check_run.c - checks that the controller, gateways, agents and CSI node plugins are
+ * running.
+ */
 #include "cli/check.h"
 
 #include <ctype.h>
@@ -12,7 +15,7 @@
 #include "base/time/clock.h"
 #include "cli/text.h"
 
-/* Clocks of machines differ by less. */
+/* Tolerated clock skew between this computer and the cluster. */
 #define SKEW_MS 5000
 
 /* --- Pods --- */
@@ -76,7 +79,7 @@ bool cli_leads(const struct cli_observation *s)
     return q->answer == DC_KUBE_DONE && cli_lease_stale_ms(q->body, s->now_ms) < 0;
 }
 
-/* Nobody leads: why, as far as the pods show it. */
+/* Report missing or unready controller pods, to explain why there is no leader. */
 static void report_controller_pods(const struct cli_observation *s, struct cli_findings *f)
 {
     const struct cli_question *q = &s->list[CLI_PODS];
@@ -130,7 +133,7 @@ void cli_check_controller(const struct cli_observation *s, struct cli_findings *
 
 /* --- The gateways --- */
 
-/* Gateways are optional, and one that is ready serves all uploads and downloads. */
+/* Gateways are optional, and a single ready one is enough for all uploads and downloads. */
 void cli_check_gateways(const struct cli_observation *s, struct cli_findings *f)
 {
     dc_autojson json_t *urls =
@@ -172,10 +175,10 @@ static const json_t *agent_on(const json_t *pods, const char *node)
     return found;
 }
 
-/* What the DaemonSets of agents say. */
+/* Totals over the DaemonSets that run node agents. */
 struct agent_sets {
     size_t n;
-    int64_t wanted, placed; /* pods */
+    int64_t wanted, placed; /* Numbers of desired and of scheduled pods. */
 };
 
 static struct agent_sets count_agent_sets(const struct cli_observation *s)
@@ -195,7 +198,7 @@ static struct agent_sets count_agent_sets(const struct cli_observation *s)
     return sets;
 }
 
-/* As in deploy/overlays/worker. */
+/* Whether Decant is installed with worker pods and no agents, as by deploy/overlays/worker. */
 static bool has_only_workers(const struct cli_observation *s)
 {
     const json_t *pod;
@@ -224,7 +227,10 @@ static void report_no_agent(const struct cli_observation *s, struct cli_findings
                     "no agent is ready: nothing can be populated");
 }
 
-/* Whether a node is well; one that is down is none of ours. */
+/*
+ * Return whether the node has a ready agent. Nodes that are not Ready, or that the DaemonSet
+ * excludes, are counted instead of reported.
+ */
 static bool check_node(const struct cli_observation *s, const json_t *node, size_t *down,
                        size_t *left_out, struct cli_findings *f)
 {
@@ -281,18 +287,21 @@ void cli_check_agents(const struct cli_observation *s, struct cli_findings *f)
         report_no_agent(s, f);
 }
 
-/* --- Node plugins --- */
+/* --- CSI node plugins --- */
 
 /*
- * Kubernetes does not say which pods are a driver's. What registers a plugin with kubelet is given the path of
- * its socket, so a DaemonSet with that is one, and somewhere in its template it names the driver.
- * Plugins that no DaemonSet runs are known by what the agents say of them.
+ * Kubernetes does not record which pods belong to a CSI driver. A DaemonSet is taken for the
+ * driver's node plugin if its pod template registers a socket with kubelet and mentions the
+ * driver's name. Other plugins are judged by the errors that agents report.
  */
 
-/* An option of csi-node-driver-registrar, and the directory below kubelet's that it writes to. */
+/*
+ * Signs of a node plugin: an option of csi-node-driver-registrar, and kubelet's registration
+ * directory.
+ */
 static const char *const registers[] = {"--kubelet-registration-path", "/plugins_registry"};
 
-/* --- Which DaemonSet is a driver's --- */
+/* --- Finding a driver's DaemonSet --- */
 
 static char *template_of(const json_t *daemonset)
 {
@@ -316,7 +325,10 @@ static bool is_part_of_name(char c)
     return isalnum((unsigned char)c) || c == '-' || c == '.';
 }
 
-/* As a whole word: csi.example is not other-csi.example. */
+/*
+ * Whether the text contains the driver's name as a whole word, so that csi.example does not
+ * match other-csi.example.
+ */
 static bool mentions_driver(const char *in, const char *driver)
 {
     size_t len = strlen(driver);
@@ -341,7 +353,7 @@ static const json_t *plugin_of(const struct cli_observation *s, const char *driv
     return NULL;
 }
 
-/* --- Nodes --- */
+/* --- Checking the plugin on each node --- */
 
 static bool is_registered(const struct cli_observation *s, const char *driver, const char *node)
 {
@@ -401,9 +413,12 @@ static bool check_pod(const struct cli_observation *s, const char *driver,
     return false;
 }
 
-/* --- Drivers --- */
+/* --- Checking each driver --- */
 
-/* A driver that does not take a volume back has refused no fill. The error then has only its name, whatever the words. */
+/*
+ * Whether a Population's error shows that the driver is unavailable. An error while releasing a
+ * volume has no refusedBy field, so search its message for the driver's name.
+ */
 static bool is_cause(const char *driver, const json_t *error)
 {
     const bool unavailable = dc_json_text_is(error, "reason", dc_err_reason(DC_UNAVAILABLE));
@@ -414,7 +429,10 @@ static bool is_cause(const char *driver, const json_t *error)
            mentions_driver(dc_json_text_or_empty(error, "message"), driver);
 }
 
-/* What agents have found, on nodes where no DaemonSet runs the plugin. */
+/*
+ * Report the first Population whose error shows that the driver is unavailable, and return
+ * whether there is one. This also covers plugins that no DaemonSet runs.
+ */
 static bool is_silent(const struct cli_observation *s, const char *driver,
                       struct cli_findings *f)
 {
@@ -459,7 +477,7 @@ static bool check_driver(const struct cli_observation *s, const char *driver,
     return good && !is_silent(s, driver, f);
 }
 
-/* Once each, however many classes have it. */
+/* Whether the StorageClass at index `at` is the first with its provisioner. */
 static bool is_first(const json_t *classes, size_t at)
 {
     const char *driver = dc_json_text_or_empty(json_array_get(classes, at), "provisioner");

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/check_storage.c - which classes can be filled, what Block volumes need, and which claims wait for long. */
+/*
+ * cli/check_storage.c - checks StorageClasses, access to Block volumes, and PVCs that are
+ * stuck.
+ */
 #include "base/text/text_list.h"
 #include "cli/check.h"
 #include "runtime/storage/bundle.h"
@@ -20,10 +23,10 @@
 
 #define OPTION      "--direct-driver"
 #define LISTED_ONLY "--listed-drivers-only"
-/* More are no help to a person. */
+/* Maximum number of PVCs to report, to keep the output readable. */
 #define CLAIMS_MAX 20
 
-/* --- Classes and drivers --- */
+/* --- StorageClasses and CSI drivers --- */
 
 static struct dc_driver_trust find_trust(const json_t *deployment, const char *driver)
 {
@@ -54,7 +57,10 @@ static bool has_driver(const json_t *drivers, const char *name)
     return false;
 }
 
-/* Agents may not call the driver: worker pods fill its volumes, where there is a template for them. */
+/*
+ * Check a StorageClass whose driver the agents may not call. Its PVCs need worker pods, so
+ * their PodTemplate must exist.
+ */
 static bool check_worker(const struct cli_observation *s, const char *class, const char *driver,
                          struct cli_findings *f)
 {
@@ -98,7 +104,10 @@ static void add_direct_class(const char *name, const char *driver, struct cli_fi
         cli_add_finding(f, CLI_OK, "drivers", NULL, "class %s: driver %s", name, driver);
 }
 
-/* Where the controller's options cannot be read, only the class can say so. */
+/*
+ * Whether worker pods populate this StorageClass. If the controller's options cannot be read,
+ * assume that agents may call the driver.
+ */
 static bool is_by_worker(const struct cli_observation *s, const json_t *class)
 {
     const struct cli_question *deployment = &s->object[CLI_DEPLOYMENT];
@@ -112,7 +121,7 @@ static bool is_by_worker(const struct cli_observation *s, const json_t *class)
     return dc_class_fill_mode(class, trust) == DC_MODE_WORKER;
 }
 
-/* The controller passes over a value that it does not know. */
+/* Report invalid values of StorageClass annotations, which the controller ignores. */
 static void check_settings(const json_t *class, struct cli_findings *f)
 {
     static const struct {
@@ -141,7 +150,10 @@ static void check_settings(const json_t *class, struct cli_findings *f)
     }
 }
 
-/* An administrator who has set the annotation to either value has decided. */
+/*
+ * Suggest turning off unnecessary zeroing, unless an administrator has already set the
+ * annotation to either value.
+ */
 static void check_zeroing(const json_t *class, struct cli_findings *f)
 {
     const char *name = dc_json_text_or_empty(class, "metadata.name");
@@ -158,7 +170,7 @@ static void check_zeroing(const json_t *class, struct cli_findings *f)
         name);
 }
 
-/* Whether claims of the class can be filled, as far as can be seen. */
+/* Check a StorageClass, and return whether its PVCs can apparently be populated. */
 static bool check_class(const struct cli_observation *s, const json_t *class,
                         struct cli_findings *f)
 {
@@ -166,7 +178,8 @@ static bool check_class(const struct cli_observation *s, const json_t *class,
                *driver = dc_json_text_or_empty(class, "provisioner");
     char shared[128], front[DC_CLASS_NAME_SIZE];
 
-    if (dc_class_behind(class)) /* the class behind it has the finding */
+    /* A companion StorageClass (front class) is reported with the one that it stands for. */
+    if (dc_class_behind(class))
         return false;
     check_settings(class, f);
     cli_check_trait_annotations(class, f);
@@ -236,11 +249,14 @@ void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f)
                         s->ns);
 }
 
-/* --- Devices --- */
+/* --- Ownership of block devices --- */
 
 #define OWNERSHIP "device_ownership_from_security_context"
 
-/* Where each runtime has the option, by the start of a Node's containerRuntimeVersion. CDI, doc/block_cri_ownership_config.md. */
+/*
+ * The configuration section that holds the ownership option in each container runtime, by
+ * prefix of a Node's containerRuntimeVersion. Source: CDI's doc/block_cri_ownership_config.md.
+ */
 static const struct {
     const char *version, *name, *table;
 } runtimes[] = {
@@ -284,7 +300,10 @@ static bool has_runtime(const json_t *nodes, const char *version)
     return false;
 }
 
-/* Agents write devices as root, so a fill succeeds where the volume's user then cannot open it. */
+/*
+ * Agents write block devices as root, so populating can succeed although the workload cannot
+ * open the device.
+ */
 void cli_check_devices(const struct cli_observation *s, struct cli_findings *f)
 {
     const bool machines = has_machines(s), workers = has_workers_without_root(s);
@@ -307,14 +326,17 @@ void cli_check_devices(const struct cli_observation *s, struct cli_findings *f)
                     workers ? "worker pods without root" : "");
 }
 
-/* --- Claims --- */
+/* --- PVCs --- */
 
 static bool is_stuck(const struct cli_observation *s, const struct cli_claim *c)
 {
     return c->failing_s > (int64_t)DC_MIN(s->patience_s, INT64_MAX);
 }
 
-/* The list of findings is cut short, which must not hide a stuck PVC behind waiting ones. */
+/*
+ * Sort failing PVCs first, so that truncating the findings does not hide them behind waiting
+ * ones.
+ */
 static int compare_failing_first(const void *a, const void *b)
 {
     const struct cli_claim *x = a, *y = b;

@@ -12,7 +12,7 @@
 #define SHOWN_PER_KIND 10u
 /* The controller repeats the event AgentUnreachable more often than this. */
 #define EVENT_FRESH_MS 300000
-/* An agent restarts sooner than this. */
+/* Gateway failures shorter than this are tolerated, since an agent may be restarting. */
 #define GATEWAY_FAILING_S 60u
 
 static int64_t get_time_ms(const json_t *object, const char *path)
@@ -37,7 +37,10 @@ static const json_t *find_last_event(const json_t *events, const json_t *pod,
     return last;
 }
 
-/* A former leader cannot report that the agent is back, so only the current one counts. */
+/*
+ * Report agents that the controller cannot reach. Ignore events from a former leader, which
+ * could never report that the agent is back.
+ */
 static void check_agents(const struct cli_observation *s, const json_t *pods,
                          struct cli_findings *f)
 {
@@ -81,10 +84,13 @@ static void check_gateway(const struct cli_observation *s, const char *pod, cons
     }
 }
 
-/* Other waits are normal, such as for an upload or for the first consumer. */
+/*
+ * Whether the object is waiting because of an error. Other waits are normal, such as for an
+ * upload or for the first consumer.
+ */
 static bool waits_after_error(const json_t *object, const struct dc_activity *a)
 {
-    /* The PVC reports the same error as its source. */
+    /* The owning PVC or DataVolume already reports the same error. */
     if (dc_find_owner(object, "PersistentVolumeClaim") || dc_find_owner(object, "DataVolume"))
         return false;
     return a->state == DC_STATE_WAITING &&

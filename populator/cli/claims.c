@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/claims.c - what a claim and its Population say of a fill, and whether a claim that is Bound was filled. */
+/*
+ * cli/claims.c - reads progress from a PVC and its Population, and checks that a Bound PVC was
+ * populated.
+ */
 #include "cli/claims.h"
 
 #include <errno.h>
@@ -17,7 +20,7 @@
 #include "runtime/storage/claim_data.h"
 #include "runtime/wrong_group.h"
 
-/* A time that is longer tells nothing. */
+/* Estimates above 100 hours are meaningless, and are not shown. */
 #define ETA_MAX_S 360000
 
 static const json_t *get_populated(const json_t *population)
@@ -68,7 +71,10 @@ static int64_t age_s(const json_t *object, const char *path, int64_t now_ms)
     return now_ms > made_ms ? (now_ms - made_ms) / 1000 : 0;
 }
 
-/* A claim that nobody has looked at, or that was filled before its Population was deleted. */
+/*
+ * Describe a PVC without a Population status: either the controller has not seen it yet, or the
+ * Population was deleted after it finished.
+ */
 static bool read_bare(const json_t *claim, struct cli_claim *ret)
 {
     bool bound = dc_json_text_is(claim, "status.phase", "Bound");
@@ -93,7 +99,7 @@ static bool read_bare(const json_t *claim, struct cli_claim *ret)
     return true;
 }
 
-/* One of an older claim of that name is about to be replaced, or nobody is there to do it. */
+/* Whether the Population belongs to this PVC, and not to an earlier PVC of the same name. */
 static bool is_of_claim(const json_t *claim, const json_t *population)
 {
     const json_t *owner = json_array_get(dc_json_at(population, "metadata.ownerReferences"), 0);
@@ -149,7 +155,10 @@ bool cli_claim_failed(const struct cli_claim *c)
     return phase_is(c, "Failed");
 }
 
-/* In this phase all other reasons are of what is in the way: an agent that is away, another try. */
+/*
+ * In the phase Filling, any other reason means a delay, such as an unreachable agent or a
+ * retry.
+ */
 bool cli_claim_moves(const struct cli_claim *c)
 {
     return phase_is(c, "Filling") && (!c->reason[0] || strcmp(c->reason, "Filling") == 0);
@@ -200,9 +209,9 @@ json_t *cli_claim_json(const struct cli_claim *c)
         c->message, "last_error", c->last_error, "state", dc_state_name(c->state));
 }
 
-/* --- Lists --- */
+/* --- Lists of PVCs --- */
 
-/* "namespace/name" -> object, borrowed. */
+/* Return a new JSON object that maps "namespace/name" to each of the objects. */
 static json_t *by_name(const json_t *objects)
 {
     dc_autojson json_t *map = json_object();
@@ -257,7 +266,7 @@ void cli_claim_list_done(struct cli_claim_list *s)
     s->claims = NULL;
 }
 
-/* --- Proof of a fill --- */
+/* --- Checking that a Bound PVC was populated --- */
 
 bool cli_claim_is_unfilled(const json_t *claim, const json_t *volume, const json_t *population)
 {
@@ -268,7 +277,7 @@ bool cli_claim_is_unfilled(const json_t *claim, const json_t *volume, const json
     return cli_claim_read(claim, population, 0, &shown) && cli_claim_failed(&shown);
 }
 
-/* NULL: it cannot be read. */
+/* Return a new reference to the object, or NULL on any error. */
 static json_t *get_object(struct cli_session *s, struct dc_kube_ref ref)
 {
     const struct dc_kube_request request = {.verb = DC_KUBE_GET, .ref = ref};

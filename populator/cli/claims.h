@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/claims.h - claims that name a source: how far they are filled, as data and as text. Pure, unless it takes a session or prints. */
+/*
+ * cli/claims.h - the progress of PVCs that Decant populates, as data and as text.
+ *
+ * Only the functions that take a session or print do I/O.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -13,69 +17,82 @@
 #include "decant/err.h"
 #include "runtime/activity.h"
 
-/* The age up to which a claim without a report is no sign of trouble. Two seconds are promised. */
+/*
+ * Age up to which a PVC may lack a status before that counts as a problem. The controller
+ * should report within two seconds.
+ */
 #define CLI_FIRST_REPORT_S 30
 
-/* Strings are borrowed from the objects; "" where there is nothing to say. */
+/* The status of one PVC. Strings are borrowed from the API objects, and are "" if absent. */
 struct cli_claim {
     const char *ns, *name;
-    const char
-        *phase; /* of the Population; "Waiting": there is none yet, "Bound": none any more */
-    double percent;       /* 0..100; below 0: not known                                 */
-    uint64_t done, total; /* bytes; total 0: not known                                  */
-    uint64_t rate;        /* bytes a second; 0: not known                               */
+    /*
+     * The Population's phase; "Waiting" before the Population exists, and "Bound" after it is
+     * deleted.
+     */
+    const char *phase;
+    double percent;       /* From 0 to 100, or negative if unknown. */
+    uint64_t done, total; /* In bytes. `total` is 0 if unknown. */
+    uint64_t rate;        /* Bytes per second, or 0 if unknown. */
     const char *node;
     const char *reason, *message, *last_error;
-    int64_t waiting_s; /* since the claim was made, unless it is done; -1: not known  */
-    int64_t failing_s; /* since status.failingSince; -1: it is not failing */
+    int64_t waiting_s; /* Age of the PVC, or -1 if unknown. */
+    int64_t failing_s; /* Time since status.failingSince, or -1 if the PVC is not failing. */
     enum dc_state state;
 };
 
-/* Either may be NULL, not both. False: the claim is none of ours, or is over and done with. */
+/*
+ * Read the status from a PVC and its Population, one of which may be NULL. Returns false if
+ * there is nothing to show, as for a PVC that Decant does not populate.
+ */
 bool cli_claim_read(const json_t *claim, const json_t *population, int64_t now_ms,
                     struct cli_claim *ret);
 
 bool cli_claim_done(const struct cli_claim *c);
 bool cli_claim_failed(const struct cli_claim *c);
-bool cli_claim_moves(const struct cli_claim *c); /* bytes are being written */
-/* Nothing moves until somebody does something, or time passes. */
+/* Whether data is being written to the PVC. */
+bool cli_claim_moves(const struct cli_claim *c);
+/* Whether the PVC is unfinished and idle, waiting for a user's action or for time to pass. */
 bool cli_claim_waits(const struct cli_claim *c);
-/* Seconds until it is filled, at the present rate; false: not known. */
+/* Estimate the seconds remaining at the current rate. Returns false if there is no estimate. */
 bool cli_claim_eta(const struct cli_claim *c, uint64_t *ret_s);
 
-/* What waits or runs, then what is done; each by namespace and name. For qsort(). */
+/* qsort() comparator: unfinished PVCs first, then by namespace and name. */
 int cli_claim_order(const void *a, const void *b);
 
-/* "96.0 MiB/s" as bytes a second; 0: it is none. */
+/* Parse a rate such as "96.0 MiB/s" into bytes per second. Returns 0 if it is invalid. */
 uint64_t cli_rate_of(const char *s);
 
-/* A new reference; NULL: out of memory. */
+/* Return the status as a new JSON object, or NULL if out of memory. */
 json_t *cli_claim_json(const struct cli_claim *c);
 
-/* --- Lists --- */
+/* --- Lists of PVCs --- */
 
-/* What is asked for. Borrowed. */
+/* Selects the PVCs to show. Strings are borrowed. */
 struct cli_scope {
-    const char *ns;   /* NULL: all namespaces */
-    const char *name; /* of a claim; NULL: all */
+    const char *ns;   /* NULL for all namespaces. */
+    const char *name; /* Name of a PVC, or NULL for all. */
 };
 
 struct cli_claim_list {
-    struct cli_claim *claims; /* which borrow from the objects */
+    struct cli_claim *claims; /* The entries borrow their strings from the API objects. */
     size_t n;
-    json_t *protection; /* from cli_list_protection(); may be NULL */
-    json_t *kept;       /* from cli_list_kept_volumes(); may be NULL */
+    json_t *protection; /* Result of cli_list_protection(), or NULL. */
+    json_t *kept;       /* Result of cli_list_kept_volumes(), or NULL. */
 };
 
 /*
- * From arrays of PersistentVolumeClaims and of Populations, which stay as long as *ret. What is
- * none of ours is left out. DC_NO_MEMORY.
+ * Build a sorted list from arrays of PVCs and Populations, which must outlive *ret. PVCs that
+ * Decant does not populate are omitted. Fails only with DC_NO_MEMORY.
  */
 int cli_claim_list_make(const json_t *claims, const json_t *populations, int64_t now_ms,
                         struct cli_claim_list *ret, struct dc_err *err);
 void cli_claim_list_done(struct cli_claim_list *s);
 
-/* On standard output, as wide as it is. DC_INTERNAL: it cannot be written. */
+/*
+ * Print the list to standard output, fitted to the terminal's width. Fails with DC_INTERNAL on
+ * a write error.
+ */
 int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope *place,
                          enum cli_output output, struct dc_err *err);
 
@@ -83,35 +100,50 @@ int cli_claim_list_print(const struct cli_claim_list *s, const struct cli_scope 
 
 #define CLI_PROTECTION_KINDS 3
 extern const enum dc_kube_kind cli_protection_kinds[CLI_PROTECTION_KINDS];
-/* Append the health of an object of such a kind. Returns false if out of memory. */
+/*
+ * Append the health of an object of one of cli_protection_kinds to `items`. Returns false if
+ * out of memory.
+ */
 bool cli_add_protection_item(json_t *items, enum dc_kube_kind kind, const json_t *object);
-/* *ret is a new array with the health of each object. ns NULL: all namespaces. */
+/*
+ * Set *ret to a new array with the health of the snapshots, exports and restores in `ns`, or in
+ * all namespaces if that is NULL.
+ */
 int cli_list_protection(struct cli_session *s, const char *ns, json_t **ret,
                         struct dc_err *err);
 void cli_format_protection(const struct cli_text *how, const json_t *items, struct dc_buf *out);
 
 /* --- PVs that wait for an administrator: kept_volumes.c --- */
 
-/* *ret is a new array, or NULL if the user may not list PVs. */
+/*
+ * List the PVs that Decant has kept for an administrator to review. *ret is a new array, or
+ * NULL if the user may not list PVs.
+ */
 int cli_list_kept_volumes(struct cli_session *s, json_t **ret, struct dc_err *err);
 void cli_format_kept_volumes(const struct cli_text *how, const json_t *items,
                              struct dc_buf *out);
 
-/* --- As text: status_table.c --- */
-
-/* A table with bars, below each row what its claim waits for, and a summary. */
-void cli_text_table(const struct cli_text *how, const struct cli_claim *claims, size_t n,
-                    struct dc_buf *out);
-/* One line about one claim. */
-void cli_text_line(const struct cli_text *how, const struct cli_claim *c, struct dc_buf *out);
-
-/* --- Whether a Bound claim was filled: Kubernetes also binds it to a volume that was lying about --- */
+/* --- Text output: status_table.c --- */
 
 /*
- * Pure. By the PersistentVolume, which most users may not read; without it by the Population. Both may be NULL. False: the
- * claim was filled, or nothing shows that it was not.
+ * Format a table of PVCs with progress bars, the reason below each waiting PVC, and a summary.
+ */
+void cli_text_table(const struct cli_text *how, const struct cli_claim *claims, size_t n,
+                    struct dc_buf *out);
+/* Format the status of one PVC as a single line. */
+void cli_text_line(const struct cli_text *how, const struct cli_claim *c, struct dc_buf *out);
+
+/* --- Detecting PVCs that were bound without being populated --- */
+
+/*
+ * Whether there is evidence that a Bound PVC was not populated, as when Kubernetes binds it to
+ * an existing PV. Most users may not read the PV, so the Population is used if `volume` is
+ * NULL. Both may be NULL.
  */
 bool cli_claim_is_unfilled(const json_t *claim, const json_t *volume, const json_t *population);
 
-/* The same, asked of the cluster. DC_PRECONDITION: it was not filled. */
+/*
+ * Read the PV or Population of a Bound PVC, and fail with DC_PRECONDITION if it shows that the
+ * PVC was not populated.
+ */
 int cli_check_filled(struct cli_session *s, const json_t *claim, struct dc_err *err);

@@ -29,7 +29,10 @@ static uint64_t get_source_size(const json_t *source)
     return DC_MAX(actual, dc_json_quantity(source, "spec.resources.requests.storage"));
 }
 
-/* A ReferenceGrant does not let the user read the source, so options can replace its settings. */
+/*
+ * Derive the new PVC's size, volume mode and StorageClass from the source. A ReferenceGrant
+ * does not let the user read the source, so options can supply these instead.
+ */
 static int plan_copy(struct cli_population *p, struct dc_kube_ref ref, struct dc_err *err)
 {
     struct cli_session *s = &p->session;

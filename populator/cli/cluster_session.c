@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/cluster_session.c - requests to the API server that block, and end at Ctrl-C. */
+/* cli/cluster_session.c - blocking requests to the API server, which Ctrl-C can interrupt. */
 #include "cli/cluster_session.h"
 
 #include <stdio.h>
@@ -12,9 +12,9 @@
 #include "cli/text.h"
 #include "kube/object.h"
 
-/* A person waits. */
+/* Default request timeout, kept short because a user is waiting. */
 #define ASK_MS 15000u
-/* 500 objects each: more than a cluster has, and a server that never ends a list is left. */
+/* Guards against an endless list. At 500 objects per page, no real cluster reaches this. */
 #define PAGES_MAX 1000
 
 static void on_stop(void *arg)
@@ -97,7 +97,7 @@ enum copy_exit cli_exit_of(const struct dc_err *err)
     }
 }
 
-/* --- Questions --- */
+/* --- API requests --- */
 
 static void on_answer(void *arg, const struct dc_kube_reply *reply)
 {
@@ -125,7 +125,7 @@ static void start_question(struct cli_session *s, struct cli_question *q, unsign
         q->waiting = NULL;
 }
 
-/* What is still asked when the person has gone. */
+/* Cancel the requests that are still pending, and give them the error `why`. */
 static void give_up(struct cli_question *q, size_t n, struct dc_kube_call **calls,
                     const struct dc_err *why)
 {
@@ -138,7 +138,10 @@ static void give_up(struct cli_question *q, size_t n, struct dc_kube_call **call
     }
 }
 
-/* Reword the API server's answers to the most common mistakes: a missing object and an invalid name. */
+/*
+ * Reword the API server's errors for the most common mistakes: a missing object and an invalid
+ * name.
+ */
 static void reword_refusal(struct cli_question *q)
 {
     const struct dc_kube_ref *ref = &q->request.ref;
@@ -150,7 +153,10 @@ static void reword_refusal(struct cli_question *q)
 
     if (!name || !ref->ns)
         return;
-    /* Not our text: the API server gives every invalid name the same reason. */
+    /*
+     * Not our text: an invalid name has no reason code of its own, so match the API server's
+     * message.
+     */
     if (q->answer == DC_KUBE_NOT_FOUND && dc_json_text_is(q->body, "details.kind", r->plural))
         (void)snprintf(q->err.msg, sizeof q->err.msg, "%s %s does not exist in namespace %s",
                        kind, name, ref->ns);
@@ -244,7 +250,10 @@ enum dc_kube_answer cli_list(struct cli_session *s, const struct dc_kube_request
         free(page);
         page = copy;
         cli_question_done(&q);
-        /* A page that is too old comes with a way to the rest as it is now. */
+        /*
+         * If the continue token has expired, the response has a new one for the rest of the
+         * current list.
+         */
         if (q.answer != DC_KUBE_DONE && !(q.answer == DC_KUBE_EXPIRED && page)) {
             *err = q.err;
             return q.answer;
@@ -261,7 +270,7 @@ enum dc_kube_answer cli_list(struct cli_session *s, const struct dc_kube_request
 
 static void wake_loop(struct dc_loop_timer *t)
 {
-    (void)t; /* the loop has turned */
+    (void)t; /* The timer only has to wake the event loop. */
 }
 
 int cli_pause(struct cli_session *s, uint64_t ms, struct dc_err *err)
@@ -339,7 +348,8 @@ bool cli_find_front(struct cli_session *s, const char *class, char ret[DC_CLASS_
 {
     const struct dc_kube_request list = {.ref.kind = DC_KUBE_STORAGECLASS};
     dc_autojson json_t *classes = NULL;
-    struct dc_err ignored = {0}; /* the admission policy tells those who may not list classes */
+    /* Users who may not list StorageClasses learn the right one from the admission policy. */
+    struct dc_err ignored = {0};
 
     (void)cli_list(s, &list, &classes, &ignored);
     dc_front_name(class ? class : dc_name(dc_default_class(classes, DC_NOTE_DEFAULT_CLASS)),

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/commands.h - what decant does with a cluster, one function a command; and the pure parts of the small ones. */
+/*
+ * cli/commands.h - entry points of the commands that use a cluster, and some of their pure
+ * helper functions.
+ */
 #pragma once
 #include "base/text/buf.h"
 #include "base/text/json.h"
@@ -32,53 +35,65 @@ enum copy_exit cli_complete(const struct dc_tool *tool, const struct cli_setting
 
 /* --- decant images --- */
 
-/* A member of a DataSource, added by whoever lists them: when its claim or snapshot was created. */
+/*
+ * JSON key that decant images adds to a DataSource, with the creation time of its PVC or
+ * snapshot.
+ */
 #define CLI_IMAGE_CREATED "created"
 
-/* What no DataImportCron manages, of two arrays: a new array; NULL: out of memory. */
+/*
+ * Return a new array of the DataSources that no DataImportCron manages, or NULL if out of
+ * memory.
+ */
 json_t *cli_images_by_hand(const json_t *crons, const json_t *datasources);
 
-/* images: an array of DataImportCrons and DataSources. Below each row that is not up to date stands why. */
+/*
+ * Format an array of DataImportCrons and DataSources as a table, with the reason below each
+ * outdated image.
+ */
 void cli_images_table(const struct cli_text *how, const json_t *images, int64_t now_ms,
                       struct dc_buf *out);
 
-/* {"items": [...]}, a new reference; NULL: out of memory. */
+/* Return the images as a new object {"items": [...]}, or NULL if out of memory. */
 json_t *cli_images_json(const json_t *images, int64_t now_ms);
 
 /* --- decant snapshots --- */
 
 /*
- * snapshots, exports: arrays; exports may be NULL. Below each row stands what is wrong with it, or what to know of its data;
- * below a schedule also how old its backups are.
+ * Format an array of WorkloadSnapshots as a table, with problems and warnings below each row.
+ * Schedules also show the age of their backups, from the array `exports`, which may be NULL.
  */
 void cli_snapshots_table(const struct cli_text *how, const json_t *snapshots,
                          const json_t *exports, int64_t now_ms, struct dc_buf *out);
 
-/* {"items": [...]}, a new reference; NULL: out of memory. */
+/* Return the snapshots as a new object {"items": [...]}, or NULL if out of memory. */
 json_t *cli_snapshots_json(const json_t *snapshots, const json_t *exports, int64_t now_ms);
 
 /* --- decant snapshot, decant restore --- */
 
 /*
- * "vm/vm1", "statefulset/db", "sts/db", "deploy/web", "pod/p", "pvc/data", as kubectl takes them: {"apiGroup", "kind", "name"}.
- * DC_BAD_INPUT.
+ * Parse a kubectl-style reference, such as "vm/vm1", "sts/db" or "pvc/data", into {"apiGroup",
+ * "kind", "name"}. Fails with DC_BAD_INPUT.
  */
 int cli_parse_workload(const char *text, json_t **ret, struct dc_err *err);
 
-/* name NULL: that of the workload, and the time. NULL: out of memory. source is borrowed. */
+/*
+ * Return a new WorkloadSnapshot manifest, or NULL if out of memory. `name` defaults to the
+ * workload's name plus a timestamp. `source` is borrowed.
+ */
 json_t *cli_snapshot_make(const char *ns, const char *name, const json_t *source,
                           int64_t now_ms);
 
-/* What a WorkloadSnapshot is restored to by default. NULL: out of memory. */
+/* Return the default restore target of a WorkloadSnapshot, or NULL if out of memory. */
 json_t *cli_restore_target(const json_t *snapshot);
 
 struct cli_restore {
-    const char *name;          /* NULL: that of the snapshot, and the time */
-    const char *snapshot;      /* its name                                 */
-    const char *storage_class; /* NULL: as in the snapshot                 */
-    bool stops;                /* the target, if it runs                   */
+    const char *name;          /* NULL to use the snapshot's name plus a timestamp. */
+    const char *snapshot;      /* Name of the WorkloadSnapshot. */
+    const char *storage_class; /* NULL to keep the snapshot's StorageClass. */
+    bool stops;                /* Stop the target workload if it is running. */
     enum cli_undo undo;
-    uint64_t undo_timeout_s; /* 0: the default */
+    uint64_t undo_timeout_s; /* 0 for the default. */
 };
 json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json_t *target,
                          int64_t now_ms);
@@ -86,8 +101,9 @@ json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json
 /* --- decant backup --- */
 
 /*
- * How far the snapshot `name` of schedule is, and in text why. snapshot: NULL if it is not there; exports: those of the
- * namespace. They were read in this order.
+ * Return the progress of backing up the schedule's snapshot `name`, and describe it in `text`.
+ * `snapshot` is NULL if it does not exist, and `exports` lists the namespace's VolumeExports.
+ * Read the schedule, snapshot and exports in that order.
  */
 enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
                                       const json_t *snapshot, const json_t *exports,
@@ -95,5 +111,8 @@ enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
 
 /* --- decant hold --- */
 
-/* What spec.holds of export is to become: a new array; NULL: out of memory. */
+/*
+ * Return a copy of the export's spec.holds with `backup` added, or removed if `release` is set.
+ * Returns NULL if out of memory.
+ */
 json_t *cli_holds_make(const json_t *export, const char *backup, bool release);

@@ -12,7 +12,10 @@
 
 #define LIST_TIMEOUT_MS 3000
 
-/* The last line of the output. The values are those of Cobra, which kubectl uses. */
+/*
+ * The completion directive, printed as the last line. The values are those of Cobra, which
+ * kubectl uses.
+ */
 enum directive { OFFER_FILES = 0, NO_FILES = 4, NO_FILES_OR_SPACE = 6 };
 
 static void offer_objects(const struct cli_settings *settings, enum dc_kube_kind kind,

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/content.c - what the source of an import or upload contains, and the options for files. */
+/*
+ * cli/content.c - detects whether a source is a disk image, an archive or a plain file, and
+ * handles the options for files.
+ */
 #include "cli/content.h"
 
 #include <string.h>
@@ -69,7 +72,7 @@ int cli_probe_source(struct cli_session *s, const struct dc_source_spec *spec,
     return err->kind == DC_OK ? 0 : -1;
 }
 
-/* "UID:GID", or one number for both. */
+/* Parse "UID:GID", or a single number that is used for both. */
 static bool parse_owner(const char *text, uint64_t *ret_uid, uint64_t *ret_gid)
 {
     const size_t len = strcspn(text, ":");

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/content.h - what the source of an import or upload contains, and the options for files. */
+/*
+ * cli/content.h - detects whether a source is a disk image, an archive or a plain file, and
+ * handles the options for files.
+ */
 #pragma once
 #include "cli/cluster_session.h"
 #include "decant/source.h"
 
-/* An archive or an ordinary file, judged by the file extension; otherwise CLI_CONTENT_IMAGE. */
+/* Guess the content type from the file extension. The default is CLI_CONTENT_IMAGE. */
 enum cli_content cli_guess_content(const char *name);
 
 /* Extensions that raw disk images share with ordinary files. */
@@ -13,15 +16,15 @@ enum cli_content cli_guess_content(const char *name);
 bool cli_is_unlike_disk(const struct dc_source_info *info);
 
 /*
- * Read the header of a source in a sandbox. *ret may be partly set even after a failure.
- * timeout_ms 0: no limit.
+ * Read the header of a source in a sandbox. *ret may be partly set even after a failure. A
+ * `timeout_ms` of 0 means no limit.
  */
 int cli_probe_source(struct cli_session *s, const struct dc_source_spec *spec,
                      unsigned timeout_ms, struct dc_source_info *ret, struct dc_err *err);
 
 /* Whether --owner, --include or --exclude is given. */
 bool cli_has_file_options(const struct cli_settings *s);
-/* DC_BAD_INPUT: an option is invalid, or does not apply to this content. */
+/* Fail with DC_BAD_INPUT if an option is invalid, or does not apply to this content type. */
 int cli_check_content_options(const struct cli_settings *s, enum cli_content content,
                               struct dc_err *err);
 /* Set spec.files and spec.deviceNodes from the options. Returns false if out of memory. */

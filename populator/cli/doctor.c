@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/doctor.c - decant doctor: ask everything, then say what is wrong with it. */
+/*
+ * cli/doctor.c - decant doctor: reads the state of the installation, runs the checks and prints
+ * the findings.
+ */
 #include "cli/commands.h"
 
 #include <stdio.h>
@@ -19,7 +22,7 @@
 
 #define PODS "app.kubernetes.io/name in (decant-node,decant-controller,decant-gateway)"
 
-/* Labels stay the same whatever an installer calls the Deployment. */
+/* Find the controller's Deployment by label, because installers may rename it. */
 static void ask_deployment(struct cli_session *session, struct cli_observation *s)
 {
     struct cli_question *q = &s->object[CLI_DEPLOYMENT];
@@ -72,7 +75,10 @@ static void ask_lists(struct cli_session *session, struct cli_observation *s)
         s->list[i].answer = cli_list(session, &lists[i], &s->list[i].body, &s->list[i].err);
 }
 
-/* "key=value,..." of a DaemonSet's own selector; NULL: it has none like that, or no memory. */
+/*
+ * Return the DaemonSet's matchLabels as "key=value,...", or NULL if it has none or memory runs
+ * out.
+ */
 static char *selector_of(const json_t *daemonset)
 {
     json_t *labels = dc_json_at(daemonset, "spec.selector.matchLabels"), *value;
@@ -84,7 +90,7 @@ static char *selector_of(const json_t *daemonset)
     return dc_buf_steal(&text);
 }
 
-/* Of node plugins alone: a cluster may have very many pods. */
+/* List the pods of CSI node plugins by selector, since listing all pods could be expensive. */
 static void ask_plugin_pods(struct cli_session *session, struct cli_observation *s)
 {
     json_t *all = json_array();
@@ -98,8 +104,8 @@ static void ask_plugin_pods(struct cli_session *session, struct cli_observation 
                     .ns = dc_json_text_or_empty(daemonset, "metadata.namespace")},
             .label_selector = selector};
         dc_autojson json_t *pods = NULL;
-        struct dc_err ignored = {
-            0}; /* who may see DaemonSets and no pods sees no pod that is ill */
+        /* Pods that cannot be listed are left out of the result. */
+        struct dc_err ignored = {0};
 
         if (selector && cli_list(session, &list, &pods, &ignored) == DC_KUBE_DONE)
             (void)json_array_extend(all, pods);
@@ -107,14 +113,19 @@ static void ask_plugin_pods(struct cli_session *session, struct cli_observation 
     s->list[CLI_PLUGIN_PODS] = (struct cli_question){.answer = DC_KUBE_DONE, .body = all};
 }
 
-enum { AGENT_MS = 5000 }; /* not every API server can reach pods */
+/* Timeout for querying an agent. Not every API server can reach pods. */
+enum { AGENT_MS = 5000 };
 
-/* Agents have no rights in Kubernetes, so they write nothing there: each is asked, through the API server. */
+/*
+ * Query each agent's sandbox status through the API server's pod proxy. Agents cannot publish
+ * it, because they have no Kubernetes permissions.
+ */
 static int ask_confinement(struct cli_session *session, struct cli_observation *s,
                            struct dc_err *err)
 {
     const size_t pods = json_array_size(s->list[CLI_PODS].body);
-    dc_autojson json_t *names = json_array(); /* keeps them until all are asked */
+    /* Keeps the names alive until the requests finish. */
+    dc_autojson json_t *names = json_array();
     const json_t *pod;
     size_t i, n = 0;
 
@@ -150,7 +161,7 @@ static int ask_confinement(struct cli_session *session, struct cli_observation *
 static int ask_rights(struct cli_session *session, struct cli_observation *s,
                       struct dc_err *err)
 {
-    dc_autojson json_t *bodies = json_array(); /* keeps them until all are asked */
+    dc_autojson json_t *bodies = json_array(); /* Keeps the request bodies alive. */
 
     if (cli_rights_read(s->ns, s->volumes_ns, s->object[CLI_DEPLOYMENT].body, &s->rights,
                         err) != 0)
@@ -187,7 +198,7 @@ static int ask_crds(struct cli_session *session, struct cli_observation *s, stru
 
 static int ask_parts(struct cli_session *session, struct cli_observation *s, struct dc_err *err)
 {
-    dc_autojson json_t *bodies = json_array(); /* keeps them until all are asked */
+    dc_autojson json_t *bodies = json_array(); /* Keeps the request bodies alive. */
 
     for (size_t i = 0; i < CLI_PARTS; i++) {
         const struct dc_kube_resource *r = dc_kube_resource(cli_parts[i].role_kind);
@@ -227,7 +238,10 @@ static void observed_done(struct cli_observation *s)
     cli_observed_stuck_done(s);
 }
 
-/* No answer at all is no finding about Decant. */
+/*
+ * Read everything that the checks need. An unreachable API server is an error, not a finding
+ * about Decant.
+ */
 static int observe_cluster(struct cli_session *session, struct cli_observation *s,
                            struct dc_err *err)
 {
@@ -245,7 +259,7 @@ static int observe_cluster(struct cli_session *session, struct cli_observation *
     return session->interrupted ? dc_fail(err, DC_CANCELLED, 0, "interrupted") : 0;
 }
 
-/* --- Where --- */
+/* --- Locating and checking the installation --- */
 
 static bool is_missing(struct cli_session *session, const char *ns)
 {
@@ -275,8 +289,9 @@ static void find_none(struct cli_session *session, const struct cli_settings *se
 }
 
 /*
- * The namespace to look at, from malloc; NULL with a finding: there is none, or several. Who may not see
- * enough to tell is taken to mean the usual one.
+ * Set *ret to Decant's namespace, which the caller frees. If there is no installation or
+ * several, add a finding instead. If the user lacks permission to search, assume --namespace or
+ * decant-system.
  */
 static int find_ns(struct cli_session *session, const struct cli_settings *settings, char **ret,
                    struct cli_findings *f, struct dc_err *err)
@@ -340,7 +355,7 @@ static enum copy_exit report_findings(struct cli_session *session,
     return cli_findings_count(f, CLI_WRONG) > 0 ? COPY_EXIT_WRONG : COPY_EXIT_OK;
 }
 
-/* The answer counts only while *err is not set. */
+/* Run the checks and return the exit code, which is valid only if `err` is not set. */
 static enum copy_exit examine_cluster(struct cli_session *session,
                                       const struct cli_settings *settings,
                                       struct cli_findings *f, struct dc_err *err)

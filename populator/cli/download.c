@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/download.c - decant download: a claim's disk into a file.
+ * cli/download.c - decant download: saves the content of a PVC to a file.
  *
- *     export, found or made -> ready -> route to the gateway -> the bytes that are missing -> checksum -> FILE
- *
- * A cut goes back to "ready", until nothing has moved for --patience. Another run goes on with what there is: the checksum
- * tells whether it was of the same disk.
+ * The command finds or creates a VolumeExport, waits until it is ready, downloads the missing
+ * bytes from the gateway, and verifies the checksum. It retries after a lost connection until
+ * there has been no progress for --patience seconds. A later run resumes the partial file; the
+ * checksum detects if the disk has changed in between.
  */
 #include "cli/commands.h"
 
@@ -37,9 +37,10 @@ struct download {
     struct copy_display display;
     struct dc_fill_progress progress;
     struct dc_call_server server;
-    struct dc_call_range range; /* of the file; its ETag is that of what this run has written */
-    const char *url, *const *headers; /* of the request that runs */
-    bool unwritten;                   /* it has ended because the file could not be written */
+    /* The range to download, with the ETag of the data that this run has written. */
+    struct dc_call_range range;
+    const char *url, *const *headers; /* URL and headers of the current request. */
+    bool unwritten; /* The request failed because the output file could not be written. */
     bool by_forward;
     uint64_t moved_ns, begun_ns, resumed;
     enum copy_exit code;
@@ -55,7 +56,7 @@ static void show_progress(struct download *d, enum dc_fill_state state, uint64_t
     copy_display_take(&d->display, &d->progress);
 }
 
-/* --- A request --- */
+/* --- HTTP request callbacks --- */
 
 static int address_gateway(struct dc_call *c, struct dc_http_spec *spec, struct dc_err *err)
 {
@@ -70,7 +71,8 @@ static int address_gateway(struct dc_call *c, struct dc_http_spec *spec, struct 
     spec->connect_to = d->forward ? cli_forward_to(d->forward) : NULL;
     spec->use_proxy_env &= !spec->connect_to;
     spec->stall_timeout_s = STALL_S;
-    if (d->range.at == 0) /* a disk that is being compressed for the first time has no ranges */
+    /* Send no Range header, which the gateway cannot serve while it first compresses a disk. */
+    if (d->range.at == 0)
         spec->plain_headers = NULL;
     return 0;
 }
@@ -104,7 +106,7 @@ static int take_bytes(struct dc_call_range *r, const void *data, size_t len, str
     return 0;
 }
 
-/* --- The route to the gateway --- */
+/* --- Connecting to the gateway --- */
 
 static int choose_route(struct download *d, struct dc_err *err)
 {
@@ -122,7 +124,7 @@ static int choose_route(struct download *d, struct dc_err *err)
 
 enum step { STEP_DONE, STEP_AGAIN, STEP_FAILED };
 
-/* One try: repeat() makes the next. */
+/* Make one attempt at a request. repeat() does the retries. */
 static enum step run_call(struct download *d, struct dc_call *c, struct dc_err *err)
 {
     struct dc_err why = {0};
@@ -148,7 +150,7 @@ static enum step run_call(struct download *d, struct dc_call *c, struct dc_err *
     return STEP_AGAIN;
 }
 
-/* --- The steps --- */
+/* --- Download and verification steps --- */
 
 static int restart_file(struct download *d, struct dc_err *err)
 {
@@ -156,7 +158,10 @@ static int restart_file(struct download *d, struct dc_err *err)
     return cli_target_reset(&d->target, err);
 }
 
-/* What is missing of it. If nothing is, the checksum says whether the rest is right. */
+/*
+ * Download the part of the file that is still missing, if any. check_file() later verifies the
+ * whole file.
+ */
 static enum step read_rest(struct download *d, const char *header, struct dc_err *err)
 {
     DC_AUTO(dc_call_end) struct dc_call call = {.read = &d->range};
@@ -167,18 +172,19 @@ static enum step read_rest(struct download *d, const char *header, struct dc_err
     d->range.at = d->target.size;
     const enum step step = run_call(d, &call, err);
     d->headers = NULL;
-    /* It is another disk than the one that was begun. */
+    /* Start over if the disk has changed since the download began. */
     return call.err.kind == DC_CHANGED && restart_file(d, err) != 0 ? STEP_FAILED : step;
 }
 
 static enum step get_manifests(struct download *d, struct dc_err *err)
 {
-    d->export.made = false; /* it stays: the other cluster reads from it */
+    /* Keep the VolumeExport, because the other cluster will read from it. */
+    d->export.made = false;
     return restart_file(d, err) == 0 ? read_rest(d, "Accept: application/yaml", err)
                                      : STEP_FAILED;
 }
 
-/* With If-Range, another disk that is shorter does not pass for one that is complete. */
+/* Send If-Range, so that a different, shorter disk is not mistaken for a completed download. */
 static enum step get_file(struct download *d, struct dc_err *err)
 {
     char since[sizeof "If-Range: " + DC_ETAG_SIZE];
@@ -190,7 +196,7 @@ static enum step get_file(struct download *d, struct dc_err *err)
 static bool on_digest(void *arg, uint64_t done)
 {
     struct download *d = arg;
-    struct dc_err ignored = {0}; /* what it is about comes again */
+    struct dc_err ignored = {0}; /* An event loop error would recur in a later call. */
 
     d->moved_ns = dc_clock_ns();
     show_progress(d, DC_FILL_VERIFYING, done);
@@ -224,7 +230,10 @@ static enum step check_file(struct download *d, struct dc_err *err)
     return STEP_FAILED;
 }
 
-/* Until it has worked, or nothing has moved for too long. */
+/*
+ * Retry `step` until it succeeds, fails permanently, or makes no progress for --patience
+ * seconds.
+ */
 static int repeat(struct download *d, enum step (*step)(struct download *d, struct dc_err *err),
                   struct dc_err *err)
 {
@@ -247,7 +256,7 @@ static int repeat(struct download *d, enum step (*step)(struct download *d, stru
     }
 }
 
-/* --- From beginning to end --- */
+/* --- The command --- */
 
 static int print_report(const struct download *d, struct dc_err *err)
 {
@@ -280,7 +289,8 @@ static int print_report(const struct download *d, struct dc_err *err)
 static int run_download(struct download *d, struct dc_err *err)
 {
     d->code = COPY_EXIT_TARGET;
-    bool manifests = d->s->format == CLI_FORMAT_MANIFESTS; /* which have the token */
+    /* Manifests contain the export's token, so their file must be private. */
+    bool manifests = d->s->format == CLI_FORMAT_MANIFESTS;
     if (cli_target_open(d->s->file, &d->target, err) != 0)
         return -1;
     if (manifests && !d->target.stream_digest && fchmod(d->target.fd, 0600) != 0)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/download.h - the parts of decant download: the VolumeExport of a claim, and the file.
+ * cli/download.h - the parts of decant download: the PVC's VolumeExport, and the output file.
  *
- * The file is FILE.part until it is complete and verified, so that another run can go on with it, and nobody takes a part
- * for the whole.
+ * The file is named FILE.part until it is complete and verified. That lets a later run resume
+ * it, and keeps it from being mistaken for a finished download.
  */
 #pragma once
 #include <stdbool.h>
@@ -17,7 +17,10 @@
 
 /* --- The format: download_format.c --- */
 
-/* The formats to request for a disk and for a volume of files; NULL if not acceptable. */
+/*
+ * The export formats to request for a disk and for a volume of files. Each is NULL if the
+ * user's choice does not suit that content.
+ */
 struct cli_formats {
     const char *disk, *files;
     /* A disk is saved as a raw image, although the file extension suggests something else. */
@@ -30,48 +33,64 @@ struct cli_formats cli_choose_formats(enum cli_format format, const char *file);
 struct cli_export {
     struct cli_session *session;
     const struct cli_settings *settings;
-    const char *ns, *claim; /* borrowed */
-    char name[254];         /* of the VolumeExport */
+    const char *ns, *claim; /* Namespace and name of the PVC; borrowed. */
+    char name[254];         /* Name of the VolumeExport. */
     struct cli_formats formats;
-    bool made;              /* by this run */
-    char *url, *token, *ca; /* once it is ready; ca NULL: the system's */
+    bool made; /* This run created the VolumeExport, and should delete it. */
+    /* Set once the export is ready. `ca` is NULL to use the system's CAs. */
+    char *url, *token, *ca;
 };
 
-/* Find or create an export named after the PVC, or PVC-download if that name has another use. */
+/*
+ * Find or create an export named after the PVC, or PVC-download if that name has another use.
+ */
 int cli_export_find(struct cli_export *e, struct dc_err *err);
-/* Wait until it can be downloaded, until until_ns, then DC_TIMEOUT. What it waits for is reported on standard error. */
+/*
+ * Wait until the export is ready, reporting its state on standard error. Fails with DC_TIMEOUT
+ * at `until_ns`.
+ */
 int cli_export_await(struct cli_export *e, uint64_t until_ns, struct dc_err *err);
-/* Delete it if it was made by this run. Failing to is ignored: it expires. */
+/*
+ * Free `e`, and delete the VolumeExport if this run created it and was not interrupted. Errors
+ * are ignored, since the export expires anyway.
+ */
 void cli_export_end(struct cli_export *e);
 
 /*
- * The URL in its status for this format, or for "manifests": outside of the cluster, or else inside; NULL: none. Pure,
- * borrowed.
+ * Return the URL for `format`, which may be "manifests", or NULL if there is none. External
+ * links are preferred to internal ones. The URL and *ret_ca are borrowed from `export`.
  */
 const char *cli_export_url(const json_t *export, const char *format, const char **ret_ca);
 
-/* --- The file: download_target.c --- */
+/* --- The output file: download_target.c --- */
 
 struct cli_target {
-    const char *path; /* borrowed */
+    const char *path; /* Final name of the file; borrowed. */
     char *part;
     int fd;
-    uint64_t size; /* that it has so far */
+    uint64_t size; /* Bytes written so far. */
     /* Set for standard output, which cannot be read back for verification. */
     struct dc_digest *stream_digest;
 };
 
-/* path "-" is standard output. DC_EXISTS: there is a file of that name. */
+/*
+ * Open PATH.part for writing, or standard output if `path` is "-". Fails with DC_EXISTS if
+ * `path` exists.
+ */
 int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err);
-void cli_target_close(struct cli_target *t); /* one of fd -1 is allowed */
+/* Close the output file. t->fd may be -1. */
+void cli_target_close(struct cli_target *t);
 
-/* The next bytes; zeros become holes. */
+/* Append data to the file. An all-zero buffer becomes a hole. */
 int cli_target_write(struct cli_target *t, const void *data, size_t len, struct dc_err *err);
-/* Begin at the start again. */
+/* Truncate the file, to restart the download. */
 int cli_target_reset(struct cli_target *t, struct dc_err *err);
 
-/* "sha256:HEX" of all of it. step learns how far it is; false ends it with DC_CANCELLED. */
+/*
+ * Compute the file's checksum as "sha256:HEX". `step` receives the progress, and can return
+ * false to abort with DC_CANCELLED.
+ */
 int cli_target_digest(const struct cli_target *t, bool (*step)(void *arg, uint64_t done),
                       void *arg, char ret[DC_DIGEST_TEXT], struct dc_err *err);
-/* It is on stable storage, and has its name. */
+/* Flush the file to stable storage, and give it its final name. */
 int cli_target_finish(struct cli_target *t, struct dc_err *err);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/download_export.c - find or create the VolumeExport of a claim, and wait until it can be downloaded.
+ * cli/download_export.c - finds or creates the VolumeExport of a PVC, and waits until it is
+ * ready.
  *
- * Field names: deploy/crds/volumeexports.yaml.
+ * The fields are defined in deploy/crds/volumeexports.yaml.
  */
 #include "cli/download.h"
 
@@ -20,7 +21,7 @@
 #include "cli/text.h"
 #include "cli/wait.h"
 
-/* *ret is a new reference, or NULL with anything but DONE. */
+/* Send a request in the export's namespace. On DC_KUBE_DONE, *ret is a new reference. */
 static enum dc_kube_answer ask_api(struct cli_export *e, enum dc_kube_verb verb,
                                    enum dc_kube_kind kind, const char *name, const json_t *body,
                                    json_t **ret, struct dc_err *err)
@@ -110,7 +111,7 @@ int cli_export_find(struct cli_export *e, struct dc_err *err)
     return e->made ? 0 : -1;
 }
 
-/* --- Ready --- */
+/* --- Waiting until the export is ready --- */
 
 const char *cli_export_url(const json_t *export, const char *format, const char **ret_ca)
 {
@@ -171,7 +172,10 @@ static int take_access(struct cli_export *e, const json_t *export, struct dc_err
     return e->url && (e->ca || !ca[0]) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "export");
 }
 
-/* Once, though the export is awaited again after each interruption. */
+/*
+ * Print what the export omits. Do so only the first time that it is ready, not after each
+ * retry.
+ */
 static void print_left_out(const struct cli_export *e, const json_t *export)
 {
     const json_t *content;

@@ -20,7 +20,7 @@ static const struct choice by_option[] = {
     [CLI_FORMAT_MANIFESTS] = {"manifests", "manifests"},
 };
 
-/* The first match applies. */
+/* Export formats by file extension. The first match applies. */
 static const struct {
     const char *extensions;
     struct choice formats;

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/download_target.c - write a download to FILE.part, and give it its name when it is verified. */
+/*
+ * cli/download_target.c - writes a download to FILE.part, and renames it once it is verified.
+ */
 #include "cli/download.h"
 
 #include <errno.h>
@@ -63,7 +65,7 @@ void cli_target_close(struct cli_target *t)
     struct stat st;
 
     if (t->fd >= 0 && fstat(t->fd, &st) == 0 && st.st_size == 0)
-        (void)unlink(t->part); /* there is nothing to resume */
+        (void)unlink(t->part); /* An empty file has nothing to resume. */
     if (t->stream_digest)
         dc_digest_free(dc_steal(t->stream_digest));
     dc_close_at(&t->fd);
@@ -128,10 +130,11 @@ int cli_target_finish(struct cli_target *t, struct dc_err *err)
         return 0;
     if (fsync(t->fd) != 0)
         return dc_fail(err, DC_DEVICE, errno, "write %s", t->part);
-    /* Never over a file that has come meanwhile. */
+    /* Do not replace a file that was created during the download. */
     if (renameat2(AT_FDCWD, t->part, AT_FDCWD, t->path, RENAME_NOREPLACE) == 0)
         return 0;
-    if (errno == EINVAL && rename(t->part, t->path) == 0) /* the file system cannot */
+    /* The file system does not support RENAME_NOREPLACE. */
+    if (errno == EINVAL && rename(t->part, t->path) == 0)
         return 0;
     return dc_fail(err, DC_DEVICE, errno, "rename %s to %s", t->part, t->path);
 }

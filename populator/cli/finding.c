@@ -54,7 +54,7 @@ size_t cli_findings_count(const struct cli_findings *f, enum cli_level level)
     return n;
 }
 
-/* One finding, its text deep behind level and topic. */
+/* Format one finding, with its text indented to the right of the level and topic. */
 static void write_finding(const struct cli_finding *x, unsigned columns, struct dc_buf *out)
 {
     dc_autobuf struct dc_buf body = DC_BUF(64u << 10);
@@ -77,7 +77,7 @@ void cli_findings_text(const struct cli_findings *f, unsigned columns, struct dc
     for (size_t i = 0; i < f->n; i++)
         write_finding(&f->item[i], columns, out);
     if (f->n == 1 && f->lost == 0)
-        return; /* nothing to sum up */
+        return; /* A single finding needs no summary. */
     if (f->lost)
         (void)dc_buf_addf(out, "... and %zu more\n", f->lost);
     (void)dc_buf_addf(out, "\n%zu wrong, %zu to note, %zu not checked\n", wrong, note, skipped);

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/forward.c - reach decant-gateway through the API server: `kubectl port-forward` as a child.
+ * cli/forward.c - reaches decant-gateway through the API server by running `kubectl
+ * port-forward`.
  *
- * It is kubectl that does it, as decant runs under kubectl: the protocol (SPDY, or WebSockets, with
- * streams over either) is one that Kubernetes changes, and whoever has a kubeconfig has the kubectl
- * that speaks it with that cluster.
+ * The port-forward protocol (streams over SPDY or WebSockets) changes between Kubernetes
+ * versions. Decant runs as a kubectl plugin, so the user already has a kubectl that works with
+ * the cluster.
  */
 #include "cli/locate.h"
 
@@ -31,11 +32,11 @@ struct cli_forward {
     struct dc_loop *loop;
     struct dc_loop_fd out;
     struct dc_loop_timer late;
-    pid_t pid; /* 0: none */
+    pid_t pid; /* kubectl's process ID, or 0 if it has not started. */
     uint16_t port;
     bool ended, timed_out;
     char to[CLI_FORWARD_TO];
-    struct dc_buf output; /* until the port is known */
+    struct dc_buf output; /* kubectl's output, collected until the local port is known. */
 };
 
 uint16_t cli_forward_port(const char *line)
@@ -67,7 +68,7 @@ static void read_some(struct cli_forward *f)
         return;
     }
     if (f->port > 0)
-        return; /* "Handling connection for 40123" */
+        return; /* Discard later output, such as "Handling connection for 40123". */
     (void)dc_buf_add(&f->output, part, (size_t)n);
     f->port = f->output.failed ? 0 : cli_forward_port(f->output.data);
     if (f->port > 0)
@@ -85,7 +86,10 @@ static void on_late(struct dc_loop_timer *t)
     dc_container_of(t, struct cli_forward, late)->timed_out = true;
 }
 
-/* In the child: nothing but what a signal handler may do. Ends with its parent, however that ends. */
+/*
+ * Runs in the forked child, so it is limited to async-signal-safe calls. kubectl receives
+ * SIGTERM when the parent exits for any reason.
+ */
 static void exec_kubectl(char *const args[], int out, pid_t parent)
 {
     sigset_t none;

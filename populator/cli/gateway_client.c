@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/gateway_client.c - ask decant-gateway how far an upload is, and send it the rest. */
+/*
+ * cli/gateway_client.c - queries the status of an upload from decant-gateway, and sends the
+ * remaining data.
+ */
 #include "cli/upload.h"
 
 #include <inttypes.h>
@@ -11,10 +14,11 @@
 #include "base/text/json.h"
 
 #define ANSWER_MAX (64u * 1024)
-#define ASK_MS     30000u /* the gateway looks for the agent for some seconds */
+/* Timeout of a status request. The gateway may need several seconds to find the agent. */
+#define ASK_MS 30000u
 /*
- * Neither a byte out nor one in for so long: the connection is cut, or the last bytes are being written. What
- * it was is asked then.
+ * Abort a PUT after this long without traffic. Either the connection is lost or the last bytes
+ * are being written; the next status request shows which.
  */
 #define STALL_S 60
 
@@ -25,13 +29,13 @@ struct exchange {
     struct dc_buf body;
     bool over;
     struct cli_gateway_reply *reply;
-    struct dc_err own; /* of this side */
+    struct dc_err own; /* An error from reading the local file. */
 };
 
 void cli_gateway_reply_parse(const char *body, size_t len, struct cli_gateway_reply *ret)
 {
     dc_autojson json_t *j = NULL;
-    struct dc_err ignored = {0}; /* a proxy's page, as it seems */
+    struct dc_err ignored = {0}; /* A body that is not JSON is probably a proxy's error page. */
 
     if (dc_json_parse(body, len, &j, &ignored) != 0) {
         (void)snprintf(ret->message, sizeof ret->message, "%.*s", (int)DC_MIN(len, (size_t)300),

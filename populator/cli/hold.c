@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/hold.c - decant hold: spec.hold of a WorkloadSnapshot, or spec.holds of the VolumeExports that have a backup. */
+/*
+ * cli/hold.c - decant hold: protects a snapshot or backup from deletion, through spec.hold of a
+ * WorkloadSnapshot or spec.holds of a VolumeExport.
+ */
 #include "cli/commands.h"
 
 #include <stdio.h>
@@ -8,9 +11,12 @@
 #include "base/time/clock.h"
 #include "cli/cluster_session.h"
 
-#define TRIES     5 /* against other writers of the object */
+#define TRIES     5 /* Maximum attempts when the update conflicts with another writer. */
 #define TEXT_SIZE 640
-/* How long a release without --watch waits for the export to take over a hold. */
+/*
+ * How long --release waits, without --watch, for the VolumeExport to adopt a hold that exists
+ * only in the bucket.
+ */
 #define TAKE_OVER_NS (30 * DC_NS_PER_S)
 
 struct hold {
@@ -70,7 +76,10 @@ static enum dc_kube_answer fail_to_find(const struct hold *h, struct dc_err *err
     return DC_KUBE_NOT_FOUND;
 }
 
-/* A name that an export holds without having the backup can be released, too. */
+/*
+ * Update spec.holds of each VolumeExport that has the backup. A hold can also be released if
+ * its backup is gone.
+ */
 static enum dc_kube_answer hold_backup(struct hold *h, struct dc_err *err)
 {
     dc_autojson json_t *exports = NULL;
@@ -94,7 +103,10 @@ static enum dc_kube_answer hold_backup(struct hold *h, struct dc_err *err)
     return answer == DC_KUBE_DONE && found == 0 ? fail_to_find(h, err) : answer;
 }
 
-/* *ret_waits: a bucket does not show the change yet. */
+/*
+ * Check the hold in the status of each VolumeExport. Sets *ret_waits if a bucket does not
+ * reflect the change yet.
+ */
 static int check_marks(struct hold *h, bool *ret_waits, struct dc_err *err)
 {
     dc_autojson json_t *exports = NULL;
@@ -173,7 +185,10 @@ static enum cli_progress check_taken_over(void *arg, struct dc_buf *state, struc
     return CLI_DONE;
 }
 
-/* An export releases only what it sees leaving spec.holds, which lacks a hold from before a recovery. */
+/*
+ * If a hold exists only in the bucket, as after a recovery, add it to spec.holds first. A
+ * VolumeExport releases a hold only when it sees it removed from that list.
+ */
 static int take_over_hold(struct hold *h, bool waits, struct dc_err *err)
 {
     dc_autobuf struct dc_buf state = DC_BUF(TEXT_SIZE);

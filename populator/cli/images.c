@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/images.c - decant images: golden images, and how old they are. Field names: deploy/cdi. */
+/*
+ * cli/images.c - decant images: lists golden images and their ages. The fields are defined in
+ * deploy/cdi.
+ */
 #include "cli/commands.h"
 
 #include <stdio.h>
@@ -11,10 +14,11 @@
 #include "cli/cluster_session.h"
 #include "cli/text.h"
 
-/* Strings are borrowed from the object; "" where there is nothing to say. */
+/* One golden image. Strings are borrowed from the API object, and are "" if absent. */
 struct image {
     const char *ns, *datasource, *cron, *name;
-    int64_t age_s, checked_s; /* since the import, and since the source was read; -1: never */
+    /* Seconds since the last import, and since the source was last polled; -1 for never. */
+    int64_t age_s, checked_s;
     bool up_to_date;
     const char *reason, *message;
 };
@@ -30,7 +34,10 @@ static int64_t seconds_since(const json_t *status, const char *key, int64_t now_
     return now_ms > ms ? (now_ms - ms) / 1000 : 0;
 }
 
-/* By hand: nobody looks for a new version, so ready is as good as up to date. */
+/*
+ * Describe a DataSource without a DataImportCron. Nothing polls for new versions, so Ready
+ * counts as up to date.
+ */
 static struct image read_datasource(const json_t *datasource, int64_t now_ms)
 {
     const json_t *status = json_object_get(datasource, "status");
@@ -189,7 +196,10 @@ static struct dc_kube_ref origin_of(const json_t *datasource)
                                 .name = dc_json_str(origin, "name")};
 }
 
-/* Their ages, as far as this user may see them. */
+/*
+ * Add the creation time of its PVC or snapshot to each DataSource, where the user may read that
+ * object.
+ */
 static int add_ages(struct cli_session *s, json_t *datasources, struct dc_err *err)
 {
     size_t n = json_array_size(datasources), asked = 0, i;

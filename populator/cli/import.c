@@ -17,10 +17,16 @@
 /* The size of an archive's contents is unknown until it is extracted. These are estimates. */
 #define TAR_GROWTH        2
 #define COMPRESSED_GROWTH 6
-/* The server may be reachable only from the cluster. */
+/*
+ * Timeout for probing the source from this computer. The server may be reachable only from the
+ * cluster.
+ */
 #define CONTENT_PROBE_MS 10000
 
-/* The member of an Import's spec for this URL, or NULL. */
+/*
+ * Return the field of an Import's spec that takes this URL, such as "s3", or NULL for an
+ * unknown scheme.
+ */
 static const char *find_source_field(const char *url)
 {
     static const char *const schemes[][2] = {
@@ -110,7 +116,10 @@ static enum cli_progress check_probe(void *arg, struct dc_buf *state, struct dc_
     return CLI_WAITS;
 }
 
-/* Inspect the source from this computer, as `decant inspect` does. Returns 0 if that fails. */
+/*
+ * Return the size of the data by inspecting the source from this computer, as `decant inspect`
+ * does. Returns 0 if that fails.
+ */
 static uint64_t measure_from_here(struct cli_population *p, struct dc_err *err)
 {
     const struct cli_settings *s = p->session.settings;
@@ -158,7 +167,10 @@ static int inspect_source(struct cli_population *p, struct dc_err *err)
                    "the size of the data is not known in advance. Set --size");
 }
 
-/* Where the name is ambiguous, decide by the data as decant upload does. NULL: keep the type. */
+/*
+ * If the file name is ambiguous, detect the content type from the data, as decant upload does.
+ * Returns NULL to keep the current type.
+ */
 static const char *detect_content_type(struct cli_population *p)
 {
     const struct cli_settings *s = p->session.settings;

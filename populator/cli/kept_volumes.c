@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/kept_volumes.c - shows kept PVs in status and doctor, with the command that frees each. */
+/*
+ * cli/kept_volumes.c - lists the PVs that Decant has kept instead of deleting them, with the
+ * command that frees each.
+ */
 #include "cli/check.h"
 #include "cli/claims.h"
 #include "cli/locate.h"
@@ -71,7 +74,7 @@ void cli_format_kept_volumes(const struct cli_text *how, const json_t *items,
 
         (void)dc_buf_adds(out, "\n");
         cli_text_wrap(out, text ? text : "", 0, how->columns);
-        /* On one line, so that it can be copied. */
+        /* Do not wrap the command, so that it can be copied. */
         cli_text_wrap(out, dc_json_text_or_empty(item, "command"), INDENT, 0);
     }
 }

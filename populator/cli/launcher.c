@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/launcher.c - kubectl-decant of the plugin's archive: starts lib/decant beside it, with the
- * dynamic linker and the libraries in that folder. See deploy/package/plugin.
+ * cli/launcher.c - the kubectl-decant executable in the plugin archive. It runs lib/decant with
+ * the dynamic linker and libraries in lib/. See deploy/package/plugin.
  *
- * A program can name its dynamic linker only by a fixed path, so this static one finds it. It sets
- * no variable, because kubectl and credential helpers inherit decant's environment, and need the
- * system's libraries.
+ * An executable can specify its dynamic linker only by a fixed path, so this static program
+ * locates it. No environment variable is set, because kubectl and credential helpers inherit
+ * decant's environment and need the system's libraries.
  */
 #include <errno.h>
 #include <limits.h>
@@ -15,7 +15,7 @@
 #include <sys/auxv.h>
 #include <unistd.h>
 
-enum { EXIT_NOT_STARTED = 127 }; /* as of a shell */
+enum { EXIT_NOT_STARTED = 127 }; /* The exit code that shells use for a missing command. */
 
 static int fail(const char *path)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/main.c - decant: which command. With or without a cluster; kubectl finds it as
- * kubectl-decant.
+ * cli/main.c - main() of decant, which parses the command line and runs a command. kubectl
+ * finds the program as kubectl-decant.
  */
 #include <assert.h>
 #include <fcntl.h>
@@ -24,8 +24,9 @@
 #define FIRST_OF_BACKUPS (COPY_COMMANDS + CLI_COMMANDS)
 
 /*
- * A target must never become descriptor 1 or 2, where text is written. What was closed fails as
- * if it still were: it cannot be read, or not be written.
+ * Open /dev/null on any closed standard stream, so that an output file never becomes descriptor
+ * 1 or 2 and receives messages. It is opened in the wrong direction, so using the stream still
+ * fails.
  */
 static void standard_streams_hold(void)
 {
@@ -72,7 +73,7 @@ static const struct dc_manual_section overview[] = {
     {0},
 };
 
-/* All commands as one tool; they point at one another and at the settings. */
+/* The settings and option tables of all commands. The members point to each other. */
 struct program {
     struct copy_settings cli;
     struct cli_settings ctl;
@@ -132,7 +133,7 @@ static int run_confined(const struct copy_settings *s, char **argv,
     return (int)code;
 }
 
-/* Commands produce JSON, which is converted when it is printed. */
+/* Handle -o yaml: commands produce JSON, which is converted when it is printed. */
 static void select_yaml(struct program *p)
 {
     if (p->cli.output != COPY_OUTPUT_YAML && p->ctl.output != CLI_OUTPUT_YAML &&

@@ -5,12 +5,12 @@
 
 struct cli_manifest {
     enum dc_kube_kind kind;
-    const json_t *object; /* NULL: out of memory */
+    const json_t *object; /* NULL if memory ran out while building the manifest. */
 };
 
 /* Have the API server validate the object and the user's permission, without storing it. */
 int cli_validate_manifest(struct cli_session *s, struct cli_manifest m, struct dc_err *err);
-/* Create the object and report that. ret may be NULL. */
+/* Create the object, and print a confirmation. `ret` may be NULL. */
 int cli_create_manifest(struct cli_session *s, struct cli_manifest m, json_t **ret,
                         struct dc_err *err);
 /* Print YAML documents, or a List with -o json. */

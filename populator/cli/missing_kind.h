@@ -4,8 +4,8 @@
 #include "cli/cluster_session.h"
 
 /*
- * If the request failed because its API group is not installed, replaces the error with one that
- * explains this. A list then has the answer DC_KUBE_NOT_FOUND. Other requests have
- * DC_KUBE_INVALID, so that nobody mistakes the missing kind for a missing object.
+ * If the request failed because its API group is not installed, replace the error with one that
+ * explains this. The result becomes DC_KUBE_NOT_FOUND for a list, and DC_KUBE_INVALID
+ * otherwise, so that callers do not mistake the missing kind for a missing object.
  */
 void cli_explain_missing_kind(struct cli_session *s, struct cli_question *q);

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/observe_stuck.c - lists Decant's objects and the events of agents, and queries the gateways. */
+/*
+ * cli/observe_stuck.c - lists Decant's objects and the events of agents, and queries the
+ * gateways.
+ */
 #include "cli/observe_stuck.h"
 
 #include <string.h>
 
 #include "kube/object.h"
 
-/* Not every API server can reach pods. */
+/* Timeout for querying a gateway. Not every API server can reach pods. */
 #define GATEWAY_MS 5000
 
 static void ask_gateway(struct cli_session *session, struct cli_observation *s,

@@ -3,6 +3,9 @@
 #pragma once
 #include "cli/check.h"
 
-/* Call it after the pods have been listed. */
+/*
+ * Read the objects, events and gateway errors for cli_check_stuck(). Call after the pods have
+ * been listed.
+ */
 void cli_observe_stuck(struct cli_session *session, struct cli_observation *s);
 void cli_observed_stuck_done(struct cli_observation *s);

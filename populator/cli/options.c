@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/options.c - the tables of the commands that need a cluster. */
+/* cli/options.c - the option tables of the commands that use a cluster. */
 #include "cli/options.h"
 
 #include <assert.h>
@@ -52,7 +52,7 @@ const struct dc_manual_section *cli_sections(void)
 /* --- Options --- */
 
 struct option {
-    size_t offset; /* of its value in struct cli_settings */
+    size_t offset; /* Offset of the option's value in struct cli_settings. */
     struct dc_opt opt;
 };
 #define OPTION(id, field, type, text, placeholder, ...) \
@@ -94,7 +94,7 @@ OPTION(secret, secret, STRING, "secret", "SECRET",
 OPTION(ca_config_map, ca_config_map, STRING, "ca-config-map", "CONFIGMAP",
        .help = "ConfigMap with the CA certificate of the server. Default: the system's CAs.");
 
-/* Snapshots and backups. */
+/* Options for snapshots and backups. */
 OPTION(cron, cron, STRING, "cron", "EXPRESSION", .required = true,
        .help = "When to take snapshots, such as '0 2 * * *' or @daily.");
 OPTION(time_zone, time_zone, STRING, "time-zone", "ZONE",
@@ -124,7 +124,7 @@ OPTION(undo_timeout, undo_timeout_s, DURATION, "undo-timeout", "DURATION", .min 
 OPTION(release, release, FLAG, "release", NULL,
        .help = "Remove the hold, so that the retention rules apply again.");
 
-/* doctor. */
+/* Options of decant doctor. */
 OPTION(system_ns, ns, STRING, "namespace", "NAMESPACE", .letter = 'n',
        .help = "Namespace of the controller and the agents. Default: detected.");
 OPTION(
@@ -147,7 +147,7 @@ OPTION(support_bundle, file, STRING, "support-bundle", "FILE", .alias = "bundle"
                "Decant's objects, events and logs. Secrets are left out, and credentials are "
                "redacted. Alias: --bundle.");
 
-/* New PVCs. */
+/* Options for new PVCs. */
 OPTION(to_claim, claim, STRING, "to", "PVC", .required = true,
        .help = "PVC to populate. It is created if it does not exist.");
 OPTION(size, size, SIZE, "size", "SIZE", .min = 1,
@@ -187,7 +187,7 @@ OPTION(device_nodes, device_nodes, FLAG, "device-nodes", NULL,
        .help = "With --content archive: also create device nodes and FIFOs. Default: reject an "
                "archive that contains any.");
 
-/* Transfers through the gateway. */
+/* Options for transfers through the gateway. */
 OPTION(file_name, file_name, STRING, "file-name", "NAME",
        .help = "Store the file or standard input unchanged, as a file with this name.");
 OPTION(gateway_url, url, STRING, "url", "URL",
@@ -243,7 +243,7 @@ OPTION(format, format, CHOICE, "format",
 static const struct command {
     const char *name, *summary;
     enum copy_exit (*run)(const struct cli_settings *s);
-    size_t offset; /* of the positional argument in struct cli_settings */
+    size_t offset; /* Offset of the positional argument in struct cli_settings. */
     struct dc_word word;
     const struct option *options[CLI_OPTS_MAX - 1];
 } commands[] = {

@@ -1,45 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/options.h - what can be asked of a cluster: tables for parsing, --help and the manual. */
+/*
+ * cli/options.h - the options of the commands that use a cluster, as tables for parsing, --help
+ * and the manual.
+ */
 #pragma once
 #include "base/program/opts.h"
 #include "copy/exit_codes.h"
 
-/* Commands never see YAML: it is JSON that cli_print_json() converts. */
+/*
+ * Output format. Commands never see CLI_OUTPUT_YAML: they produce JSON, which cli_print_json()
+ * converts.
+ */
 enum cli_output { CLI_OUTPUT_TEXT, CLI_OUTPUT_JSON, CLI_OUTPUT_YAML };
 
-/* Strings are borrowed from argv. */
+/* The parsed command line. Strings are borrowed from argv. */
 struct cli_settings {
-    const char *command;                   /* "decant status", for messages */
-    const char *kubeconfig, *context, *ns; /* NULL: not given                    */
-    const char *volumes_ns, *proof_ns;     /* doctor                             */
-    const char *claim;                     /* status, NULL: all; upload          */
-    bool everywhere, watch;                /* status, images, snapshots          */
-    uint64_t patience_s;                   /* doctor, upload                     */
-    uint64_t timeout_s;                    /* 0: none */
-    unsigned output;                       /* enum cli_output                    */
-    const char *object; /* snapshot: what to take; restore: the snapshot    */
-    const char *name;   /* of the object that these create; NULL: chosen    */
-    const char *target; /* restore; NULL: what the snapshot was taken of    */
-    bool stop;          /* restore: the target, if it runs                  */
+    const char *command;                   /* Prefix for messages, such as "decant status". */
+    const char *kubeconfig, *context, *ns; /* NULL if not given. */
+    const char *volumes_ns, *proof_ns;     /* Options of decant doctor. */
+    const char *claim;      /* Name of the PVC. For decant status, NULL means all PVCs. */
+    bool everywhere, watch; /* --all-namespaces and --watch. */
+    uint64_t patience_s;    /* --patience: how long to wait without progress. */
+    uint64_t timeout_s;     /* 0 for no limit. */
+    unsigned output;        /* An enum cli_output. */
+    const char *object;     /* The command's argument, such as a workload or a snapshot. */
+    const char *name;       /* Name of the object to create, or NULL to generate one. */
+    const char *target;     /* Workload to restore, or NULL for the snapshot's source. */
+    bool stop;              /* Stop a running workload in order to restore it. */
     uint64_t undo_timeout_s;
-    unsigned undo; /* restore: enum cli_undo */
-    bool release;  /* hold */
-    /* upload; download: file, url to progress, format */
+    unsigned undo; /* An enum cli_undo, for decant restore. */
+    bool release;  /* Option of decant hold. */
+    /* Options mainly of decant upload and decant download. */
     const char *file, *storage_class, *checksum, *url, *gateway_ns, *ca_file;
-    uint64_t size; /* bytes; 0: not given */
+    uint64_t size; /* In bytes, or 0 if not given. */
     bool forward, insecure, device_nodes;
-    unsigned format;                                      /* enum cli_format */
-    unsigned volume_mode, access_mode, content, progress; /* progress: enum copy_progress */
+    unsigned format; /* An enum cli_format. */
+    /* Indexes into each option's choices. `progress` is an enum copy_progress. */
+    unsigned volume_mode, access_mode, content, progress;
 
-    unsigned dry_run; /* enum cli_dry_run */
+    unsigned dry_run; /* An enum cli_dry_run. */
     bool no_wait, waits_for_consumer;
-    const char *secret, *ca_config_map; /* import, schedule */
-    const char *owner;                  /* import, upload */
-    const char *file_name;              /* upload */
+    const char *secret, *ca_config_map; /* Options of decant import and decant schedule. */
+    const char *owner;                  /* Option of decant import and decant upload. */
+    const char *file_name;              /* Option of decant upload. */
     struct dc_opt_list include, exclude;
-    const char *source_ns;                     /* clone */
-    const char *cron, *time_zone, *key_secret; /* schedule */
-    uint64_t keep;                             /* schedule; 0: not given */
+    const char *source_ns;                     /* --source-namespace. */
+    const char *cron, *time_zone, *key_secret; /* Options of decant schedule. */
+    uint64_t keep; /* Number of backups that a schedule keeps, or 0 if not given. */
 };
 
 /* These enums follow the order of their options' choices. */
@@ -64,7 +71,10 @@ enum cli_content {
 };
 enum cli_dry_run { CLI_DRY_RUN_NONE, CLI_DRY_RUN_CLIENT, CLI_DRY_RUN_SERVER };
 
-/* Options that decant backups has too. The result stores its value in *s. */
+/*
+ * Options shared with decant backups. cli_shared_option() returns one that stores its value in
+ * *s.
+ */
 enum cli_shared_option {
     CLI_OPTION_KUBECONFIG,
     CLI_OPTION_CONTEXT,
@@ -76,7 +86,10 @@ struct dc_opt cli_shared_option(enum cli_shared_option which, struct cli_setting
 #define CLI_OPTS_MAX 32
 #define CLI_COMMANDS 16
 
-/* The tables, which point at one another and at the settings: they stay where they are. */
+/*
+ * The option tables. They point to each other and to the settings, so neither may be moved
+ * after initialisation.
+ */
 struct cli_tables {
     struct dc_opt opts[CLI_COMMANDS][CLI_OPTS_MAX];
     struct dc_word words[CLI_COMMANDS][2];
@@ -86,5 +99,5 @@ void cli_tables_init(struct cli_tables *t, struct cli_settings *s);
 /* Run the command with this index in the tables, after its options were parsed into s. */
 enum copy_exit cli_run_command(size_t index, struct cli_settings *s);
 
-/* What the manual says of these commands beside their options: static, ended by a NULL. */
+/* Return the extra manual sections for these commands, as a static, NULL-terminated array. */
 const struct dc_manual_section *cli_sections(void);

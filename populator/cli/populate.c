@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/populate.c - create an Import or a Clone with its PVC, and wait until the PVC is populated. */
+/*
+ * cli/populate.c - create an Import or a Clone with its PVC, and wait until the PVC is
+ * populated.
+ */
 #include "cli/populate.h"
 
 #include <string.h>
@@ -13,12 +16,18 @@
 #include "cli/wait.h"
 #include "kube/object.h"
 
-/* Older controllers do not set status.failedWith, so a repeated failure can look like the last. */
+/*
+ * How long to ignore the previous failure after a retry. Older controllers do not set
+ * status.failedWith, so a repeated failure can look the same.
+ */
 #define STALE_NS (CLI_FIRST_REPORT_S * DC_NS_PER_S)
 
 /* --- Waiting --- */
 
-/* A failed attempt may be written several times. A failure before any attempt has no number. */
+/*
+ * Build an ID for a failure from its attempt number and reason, which survive status updates. A
+ * failure before the first attempt uses the resourceVersion instead.
+ */
 static const char *identify_failure(const json_t *population, char ret[CLI_FAILURE_ID_SIZE])
 {
     const long long attempt = dc_json_int(population, "status.attempt");
@@ -60,7 +69,10 @@ const char *cli_advise_import(const struct cli_settings *s, const json_t *object
     const enum dc_problem problem = dc_problem_of(dc_json_str(object, "status.error.problem"));
     const int64_t status = dc_json_int(object, "status.error.httpStatus");
 
-    /* A web server rejects a password with 401. An S3 store rejects basic authentication with these. */
+    /*
+     * A web server rejects a password with 401, whereas an S3 store rejects basic
+     * authentication with 400 or 403.
+     */
     if (s->secret && dc_starts_with(s->url, "http") && (status == 400 || status == 403))
         (void)snprintf(ret, DC_ADVICE_SIZE,
                        ". If the server is an S3 store, start the URL with s3+%.*s://. "
@@ -77,7 +89,10 @@ const char *cli_advise_import(const struct cli_settings *s, const json_t *object
     return ret;
 }
 
-/* The condition's own advice is about editing manifests, which suits only decant retry. */
+/*
+ * Report why the PVC failed. The advice in its condition is about editing manifests, which
+ * suits only decant retry, so other commands replace it.
+ */
 static void report_failure(const struct cli_session *s, const struct cli_claim *c,
                            const json_t *population, struct dc_err *err)
 {
@@ -240,7 +255,10 @@ static int create_claim(struct cli_population *p, json_t **ret, struct dc_err *e
     return cli_create_manifest(s, (struct cli_manifest){DC_KUBE_PVC, claim}, ret, err);
 }
 
-/* The source is removed if its PVC cannot be created, so that a corrected command can run. */
+/*
+ * Create the Import or Clone, and then the PVC. If the PVC cannot be created, delete the source
+ * again so that a corrected command can run.
+ */
 static int create_both(struct cli_population *p, struct cli_manifest m, struct dc_err *err)
 {
     const struct dc_kube_resource *r = dc_kube_resource(m.kind);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/populate.h - create an Import or a Clone with its PVC, and wait until the PVC is populated. */
+/*
+ * cli/populate.h - create an Import or a Clone with its PVC, and wait until the PVC is
+ * populated.
+ */
 #pragma once
 #include "base/advice.h"
 #include "cli/new_pvc.h"
@@ -9,22 +12,29 @@
 struct cli_population {
     struct cli_session session;
     struct cli_new_pvc pvc;
-    json_t *spec; /* of the Import or Clone; borrowed */
+    json_t *spec; /* Spec of the Import or Clone; borrowed. */
     /*
-     * Optional. Called before the PVC is created, and after its source is, to check the source
-     * and to set pvc.bytes.
+     * Optional callback that checks the source and sets pvc.bytes. Called between creating the
+     * Import or Clone and creating the PVC.
      */
     int (*inspect)(struct cli_population *p, struct dc_err *err);
-    enum copy_exit code; /* COPY_EXIT_OK: derive the exit code from the error */
+    /* Exit code of a failure, or COPY_EXIT_OK to derive it from the error. */
+    enum copy_exit code;
 
     /* Identifies the failure from before the retry, which is ignored for a limited time. */
     char stale_failure[CLI_FAILURE_ID_SIZE];
     uint64_t stale_until_ns;
 };
 
-/* Running this again continues to wait, or corrects the source of a PVC that is not Bound. */
+/*
+ * Create the Import or Clone and its PVC, and wait for the result. If they already exist,
+ * continue to wait, after updating the source of an unbound PVC if necessary.
+ */
 int cli_populate(struct cli_population *p, struct dc_err *err);
-/* dc_advise() for status.error of an Import or a Population, in the options of decant import. */
+/*
+ * Return advice for status.error of an Import or a Population, phrased in terms of the options
+ * of decant import. See dc_advise().
+ */
 const char *cli_advise_import(const struct cli_settings *s, const json_t *object,
                               char ret[DC_ADVICE_SIZE]);
 /* Request a new attempt for an existing PVC. */

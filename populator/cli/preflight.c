@@ -74,7 +74,9 @@ int cli_require_role(struct cli_session *s, const char *role, const char *verb,
 
     if (cli_locate(s, NULL, &found, &(struct dc_err){0}) != 0 || found.n != 1)
         return 0;
-    /* If this account lacks even the basic role, the controller runs under another name. */
+    /*
+     * If this ServiceAccount cannot even watch PVCs, the controller must be using another one.
+     */
     if (is_denied(s, found.ns[0], "watch", dc_kube_resource(DC_KUBE_PVC)))
         return 0;
     for (int i = 0; i < REVIEW_TRIES; i++) {

@@ -2,16 +2,23 @@
 /*
  * cli/preflight.h - checks that a command runs before it creates anything.
  *
- * A check fails only on a definite answer. It passes if the user is not allowed to ask.
+ * A check fails only on a definite result. It passes if the user lacks permission to perform
+ * it.
  */
 #pragma once
 #include "cli/cluster_session.h"
 
-/* The object exists, or name is NULL. */
+/* Fail if the object does not exist. A NULL name passes. */
 int cli_require_object(struct cli_session *s, enum dc_kube_kind kind, const char *name,
                        struct dc_err *err);
-/* The StorageClass exists. If name is NULL, the cluster has a default StorageClass. */
+/*
+ * Fail if the StorageClass does not exist or, for a NULL name, if the cluster has no default
+ * one.
+ */
 int cli_require_class(struct cli_session *s, const char *name, struct dc_err *err);
-/* The controller has a permission in the namespace. role is the ClusterRole that grants it. */
+/*
+ * Fail if the controller may not use `verb` on `kind` in the session's namespace. The error
+ * suggests binding the ClusterRole `role`.
+ */
 int cli_require_role(struct cli_session *s, const char *role, const char *verb,
                      enum dc_kube_kind kind, struct dc_err *err);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/protect.c - decant snapshot and decant restore: create the object, and wait for it if that is wanted. */
+/*
+ * cli/protect.c - decant snapshot, restore and undo: create a WorkloadSnapshot or
+ * WorkloadRestore, and optionally wait for it.
+ */
 #include "cli/commands.h"
 
 #include <stdio.h>
@@ -18,7 +21,7 @@
 #include "copy/report.h"
 #include "kube/resource.h"
 
-/* --- The objects --- */
+/* --- Building the manifests --- */
 
 #define NAME_SIZE 254
 
@@ -40,7 +43,7 @@ int cli_parse_workload(const char *text, json_t **ret, struct dc_err *err)
         text);
 }
 
-/* "db-20260131-120000": in the order of time, also by name. */
+/* Append a UTC timestamp, as in "db-20260131-120000", so that names sort chronologically. */
 static const char *name_by_time(const char *from, int64_t now_ms, char ret[NAME_SIZE])
 {
     const time_t now = (time_t)(now_ms / 1000);
@@ -73,7 +76,7 @@ json_t *cli_snapshot_make(const char *ns, const char *name, const json_t *source
                        json_pack("{sO}", "source", source));
 }
 
-/* A Pod is not restored itself: others create it. */
+/* For a snapshot of a Pod, restore only its PVCs. Something else creates the Pod. */
 json_t *cli_restore_target(const json_t *snapshot)
 {
     json_t *target = json_deep_copy(dc_json_at(snapshot, "spec.source"));
@@ -108,9 +111,9 @@ json_t *cli_restore_make(const char *ns, const struct cli_restore *r, const json
                                  r->storage_class));
 }
 
-/* --- The commands --- */
+/* --- State of a command --- */
 
-/* What is created, and which of its conditions says that it has gone well. */
+/* The object that the command creates, and the type of the condition that signals success. */
 struct protection {
     struct cli_session session;
     const struct cli_settings *settings;
@@ -124,7 +127,7 @@ static const char *ns_of(const struct protection *p)
     return p->settings->ns ? p->settings->ns : p->session.config.ns;
 }
 
-/* --- What it says --- */
+/* --- Creating the object and reporting its status --- */
 
 static int print_object(const struct protection *p, const json_t *object, struct dc_err *err)
 {
@@ -175,7 +178,7 @@ static void set_unfinished(struct protection *p, const char *name)
         r->plural, name, p->session.scope);
 }
 
-/* body is taken. */
+/* Create the object, taking ownership of `body`. With --watch, wait for the result. */
 static int create_object(struct protection *p, json_t *body, bool *ret_failed,
                          struct dc_err *err)
 {
@@ -214,8 +217,9 @@ static enum copy_exit end_command(struct protection *p, bool failed, const struc
 }
 
 /*
- * Other roles grant parts of this one. Deleting PVCs is tied to the permission to patch
- * StatefulSets, by deploy/rbac/admission-classes.yaml.
+ * Check several permissions of the role decant-restores, because other roles grant some of them
+ * too. deploy/rbac/admission-classes.yaml ties deleting PVCs to the permission to patch
+ * StatefulSets.
  */
 static int require_restore_role(struct cli_session *s, const json_t *target, struct dc_err *err)
 {
@@ -233,8 +237,8 @@ static int require_restore_role(struct cli_session *s, const json_t *target, str
 }
 
 /*
- * These problems would block the restore until somebody fixes them. Without --watch they are
- * only warnings, because a script may create the RoleBinding or the StorageClass next.
+ * Check for a missing StorageClass or RoleBinding, which would block the restore. Without
+ * --watch only warn, because a script may create them next.
  */
 static int check_restore(struct protection *p, const json_t *target, struct dc_err *err)
 {
@@ -276,7 +280,7 @@ enum copy_exit cli_snapshot(const struct cli_settings *settings)
     return end_command(&p, failed, &err);
 }
 
-/* Without --to, what the snapshot was taken of. */
+/* Return the restore target: the value of --to, or else the source of the snapshot. */
 static json_t *find_target(struct protection *p, struct dc_err *err)
 {
     const struct dc_kube_request get = {
@@ -315,7 +319,10 @@ enum copy_exit cli_restore(const struct cli_settings *settings)
     return end_command(&p, failed, &err);
 }
 
-/* The WorkloadSnapshot that the restore has taken. NULL: see err. */
+/*
+ * Return the WorkloadSnapshot that a restore took of the data it replaced, or NULL with `err`
+ * set.
+ */
 static json_t *find_undo(struct protection *p, struct dc_err *err)
 {
     const char *name = p->settings->object;

@@ -4,7 +4,7 @@
 
 #include "cli/wait.h"
 
-/* The watches of PVCs report an outage. */
+/* Ignore watch errors, because the PVC watch already reports an outage. */
 static void ignore_trouble(void *arg, const struct dc_err *err)
 {
     (void)arg, (void)err;

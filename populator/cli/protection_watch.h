@@ -12,9 +12,13 @@ struct cli_protection_watch {
 int cli_protection_watch_start(struct cli_session *s, const char *ns,
                                struct dc_kube_watch_events events,
                                struct cli_protection_watch *ret, struct dc_err *err);
-void cli_protection_watch_stop(struct cli_protection_watch *w); /* a zeroed one is allowed */
-/* As cli_list_protection(): a new array, or NULL. */
+/* Stop the watches. `w` may be zeroed. */
+void cli_protection_watch_stop(struct cli_protection_watch *w);
+/* Return a new array with the health of each watched object, or NULL if out of memory. */
 json_t *cli_protection_watch_items(const struct cli_protection_watch *w);
-/* Set *out to a table that takes at most half of the terminal. Healthy objects are omitted first. */
+/*
+ * Set *out to a table that takes at most half of the terminal. Healthy objects are omitted
+ * first.
+ */
 void cli_protection_watch_draw(const struct cli_protection_watch *w, const struct cli_text *how,
                                struct dc_buf *out);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/schedule.c - decant schedule: a WorkloadSnapshot with a schedule, and its VolumeExport. */
+/*
+ * cli/schedule.c - decant schedule: a WorkloadSnapshot with a schedule, and its VolumeExport.
+ */
 #include "runtime/schedule/schedule.h"
 
 #include <string.h>
@@ -14,13 +16,13 @@
 
 #define UNSUPPORTED "Backups without CSI snapshots are not supported"
 
-/* The snapshots to keep in the cluster when a bucket has the backups. */
+/* Number of snapshots to keep in the cluster when backups are stored in a bucket. */
 #define LOCAL_SNAPSHOTS 3
 
 struct schedule {
     struct cli_session session;
     const char *name;
-    struct cli_manifest manifests[2]; /* the WorkloadSnapshot, then the VolumeExport, if any */
+    struct cli_manifest manifests[2]; /* The WorkloadSnapshot, then the VolumeExport, if any. */
     size_t n;
     enum copy_exit code;
 };
@@ -40,7 +42,10 @@ static int check_options(const struct cli_settings *s, struct dc_err *err)
     return parsed.timed ? 0 : dc_fail(err, DC_BAD_INPUT, 0, "--cron is empty");
 }
 
-/* claim: a PVC, a template for PVCs, or NULL. */
+/*
+ * Fail if the PVC's StorageClass has no CSI driver. `claim` may also be a volumeClaimTemplate,
+ * or NULL.
+ */
 static int check_claim_storage(struct cli_session *s, const json_t *claim, struct dc_err *err)
 {
     const char *name = dc_json_str(claim, "spec.storageClassName");
@@ -116,7 +121,7 @@ static int check_cluster(struct cli_session *s, struct dc_err *err)
     return 0;
 }
 
-/* --- The objects --- */
+/* --- Creating the objects --- */
 
 static json_t *make_snapshot_spec(const struct cli_settings *s, const json_t *source)
 {
@@ -169,7 +174,10 @@ static json_t *find_changes(const struct schedule *c, struct cli_manifest m,
     return changes;
 }
 
-/* A change can delete backups, and the user may have meant a second schedule, so it is only suggested. */
+/*
+ * Fail if the existing object differs from the options. Only suggest the update, since it could
+ * delete backups and the user may have meant to create a second schedule.
+ */
 static int check_existing(const struct schedule *c, struct cli_manifest m, const json_t *stored,
                           struct dc_err *err)
 {
@@ -204,7 +212,10 @@ static int check_existing(const struct schedule *c, struct cli_manifest m, const
     return -1;
 }
 
-/* Validate all objects first, so that a rejected export does not leave a schedule without backups. */
+/*
+ * Validate all objects first, so that a rejected export does not leave a schedule without
+ * backups.
+ */
 static int create_objects(struct schedule *c, struct dc_err *err)
 {
     struct cli_session *s = &c->session;
@@ -232,7 +243,10 @@ static int create_objects(struct schedule *c, struct dc_err *err)
     return 0;
 }
 
-/* The status of an export has no field that tells an unknown CA from other denials. */
+/*
+ * Print the error with a hint about private CAs, because an export's status does not
+ * distinguish an unknown CA from other access errors.
+ */
 static void report_cause(const struct cli_session *s, const json_t *condition)
 {
     const struct cli_settings *o = s->settings;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/snapshots.c - decant snapshots: snapshots of workloads, and whether they can be restored.
+ * cli/snapshots.c - decant snapshots: lists workload snapshots, and whether they can be
+ * restored.
  *
- * Field names: deploy/crds/workloadsnapshots.yaml.
+ * The fields are defined in deploy/crds/workloadsnapshots.yaml.
  */
 #include "cli/commands.h"
 
@@ -16,16 +17,18 @@
 
 #define NOTE_MAX (1u << 20)
 
-/* Strings are borrowed from the WorkloadSnapshot; "" where there is nothing to say. */
+/*
+ * One row of the output. Strings are borrowed from the WorkloadSnapshot, and are "" if absent.
+ */
 struct snapshot {
     const char *ns, *name, *phase, *reason, *message;
-    int64_t
-        age_s; /* since the volumes were taken, of a schedule its latest complete ones; -1: never */
+    /* Age of the snapshot, or of a schedule's last successful snapshot; -1 if there is none. */
+    int64_t age_s;
     size_t ready, volumes;
     bool is_ready, is_schedule, is_held;
 };
 
-/* -1: there is no such time. */
+/* Return the seconds since the timestamp at `path`, or -1 if there is none. */
 static int64_t find_age(const json_t *object, const char *path, int64_t now_ms)
 {
     int64_t ms;
@@ -68,7 +71,10 @@ static struct snapshot read_snapshot(const json_t *object, int64_t now_ms)
     return s;
 }
 
-/* "statefulset/db", as kubectl takes it; a selector has no name. */
+/*
+ * Append the snapshot's source in kubectl's form, such as "statefulset/db", or say how its PVCs
+ * were selected.
+ */
 static void write_source(const json_t *object, struct dc_buf *ret)
 {
     const char *kind = dc_json_text_or_empty(object, "spec.source.kind");
@@ -83,7 +89,7 @@ static void write_source(const json_t *object, struct dc_buf *ret)
                                                                        : "claims by label");
 }
 
-/* --- Of a schedule --- */
+/* --- Schedules and their backups --- */
 
 static bool is_backup_of(const json_t *export, const struct snapshot *s)
 {
@@ -93,7 +99,7 @@ static bool is_backup_of(const json_t *export, const struct snapshot *s)
            dc_json_at(export, "spec.destination");
 }
 
-/* NULL: it has no drills. */
+/* Summarise the export's test restores (drills). Returns NULL if it has none. */
 static json_t *describe_drills(const json_t *export, int64_t now_ms)
 {
     const json_t *proven =
@@ -106,7 +112,7 @@ static json_t *describe_drills(const json_t *export, int64_t now_ms)
                   : NULL;
 }
 
-/* What the bucket shows against its backups; NULL: nothing. */
+/* Return the problem that the export has found with the backups in its bucket, or NULL. */
 static const char *find_harm(const json_t *export)
 {
     const json_t *intact =
@@ -115,7 +121,7 @@ static const char *find_harm(const json_t *export)
     return dc_json_text_is(intact, "status", "False") ? dc_json_str(intact, "message") : NULL;
 }
 
-/* The names of its held backups; NULL: it has none. */
+/* Return the names of the export's backups that have a hold, or NULL if there are none. */
 static json_t *list_held(const json_t *export)
 {
     dc_autojson json_t *names = json_array();
@@ -128,7 +134,10 @@ static json_t *list_held(const json_t *export)
     return json_array_size(names) > 0 ? dc_steal(names) : NULL;
 }
 
-/* The VolumeExports that store its snapshots in buckets. NULL: out of memory. */
+/*
+ * Summarise each VolumeExport that stores the schedule's snapshots in a bucket. Returns NULL if
+ * out of memory.
+ */
 static json_t *find_backups(const json_t *exports, const struct snapshot *s, int64_t now_ms)
 {
     dc_autojson json_t *backups = json_array();
@@ -154,7 +163,10 @@ static json_t *find_backups(const json_t *exports, const struct snapshot *s, int
     return dc_steal(backups);
 }
 
-/* Of a backup or a drill. good: the member that says whether its message can be left out. */
+/*
+ * Append the age of a backup or test restore, and its message unless the boolean field named by
+ * `good` is true.
+ */
 static void write_age(const json_t *item, const char *good, const char *never,
                       struct dc_buf *ret)
 {
@@ -202,9 +214,11 @@ static json_t *make_schedule_note(const json_t *exports, const struct snapshot *
     return json_string(note.data ? note.data : "");
 }
 
-/* --- Of one snapshot --- */
+/* --- Single snapshots --- */
 
-/* The first that tells of something missing or gone wrong, or else the first. */
+/*
+ * Return the message of a warning in status.sourceIndications, or else that of the first entry.
+ */
 static const char *find_indication(const json_t *object)
 {
     static const char *const warnings[] = {"PartialSnapshot", "QuiesceTimeout",
@@ -217,7 +231,7 @@ static const char *find_indication(const json_t *object)
     return dc_json_text_or_empty(found ? found : json_array_get(all, 0), "message");
 }
 
-/* What went wrong, or else what is different from what people expect. */
+/* Return the text below a snapshot's row: its error, or else any caveat about its data. */
 static json_t *make_note(const json_t *object, const struct snapshot *s)
 {
     const json_t *group = dc_json_at(object, "status.volumeGroupSnapshot");
@@ -237,7 +251,7 @@ static json_t *make_note(const json_t *object, const struct snapshot *s)
     return json_string(text);
 }
 
-/* --- All of them --- */
+/* --- Table and JSON output --- */
 
 static const char *name_state(const struct snapshot *s)
 {
@@ -316,7 +330,10 @@ static int print_text(const json_t *snapshots, const json_t *exports, const char
     return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "snapshots") : cli_print(page.data, err);
 }
 
-/* NULL: they cannot be listed. The snapshots are shown all the same. */
+/*
+ * Return the VolumeExports, or NULL if they cannot be listed. The snapshots are shown either
+ * way.
+ */
 static json_t *list_exports(struct cli_session *s, const char *ns)
 {
     const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_VOLUMEEXPORT, .ns = ns}};

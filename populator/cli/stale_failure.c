@@ -63,7 +63,8 @@ static enum cli_progress check_failure(void *arg, struct dc_buf *state, struct d
     struct cli_session *s = skip->session;
     dc_autojson json_t *claim = NULL, *population = NULL;
 
-    (void)err; /* The user may be allowed to watch these objects, but not to get them. */
+    /* Ignore errors: the user may be allowed to watch these objects, but not to get them. */
+    (void)err;
     (void)cli_get(s, DC_KUBE_PVC, s->settings->claim, &claim, &(struct dc_err){0});
     (void)cli_get(s, DC_KUBE_POPULATION, s->settings->claim, &population, &(struct dc_err){0});
     if (dc_is_our_claim(claim) && population &&

@@ -10,5 +10,8 @@
  * Population. Objects that the user may not read count as unchanged.
  */
 bool cli_failure_is_stale(struct cli_session *s, const json_t *claim, const json_t *population);
-/* Wait while that is true of the command's PVC. Returns true if its status may have changed. */
+/*
+ * Wait while the PVC's status shows a failure from before the user's correction. Returns true
+ * if the status may have changed.
+ */
 bool cli_skip_stale_failure(struct cli_session *s, struct dc_err *err);

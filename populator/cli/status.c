@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/status.c - decant status: how far claims are filled, once or as they change.
+ * cli/status.c - decant status: shows the progress of PVCs, once or continuously.
  *
- * With --watch, the table is drawn again in place on a terminal; elsewhere each change is a line.
+ * With --watch, the table is redrawn in place on a terminal. Otherwise each change is printed
+ * as a line.
  */
 #include "cli/commands.h"
 
@@ -20,7 +21,7 @@
 #include "cli/text.h"
 #include "kube/watch.h"
 
-/* What comes in between is drawn together. */
+/* Changes within this interval are combined into one redraw. */
 #define DRAW_EVERY_MS 150u
 
 enum { CLAIMS, POPULATIONS, WATCHES };
@@ -32,10 +33,11 @@ struct follow {
     struct dc_kube_watch *watch[WATCHES];
     struct cli_protection_watch protection;
     struct dc_loop_timer timer;
-    struct cli_text how; /* columns 0: no terminal       */
-    size_t drawn;        /* lines that stand there       */
-    json_t *reported;    /* "namespace/name" -> line     */
-    bool trouble, seen;  /* seen: the claim that is named */
+    struct cli_text how; /* Output settings. `columns` is 0 without a terminal. */
+    size_t drawn;        /* Number of terminal rows that the previous table occupies. */
+    json_t *reported;    /* Maps "namespace/name" to the line last printed for that object. */
+    /* Whether a watch error was reported, and whether the requested PVC has been seen. */
+    bool trouble, seen;
     bool ended;
     enum copy_exit code;
     struct dc_err err;
@@ -58,17 +60,17 @@ static json_t *list_objects(const struct dc_kube_watch *w)
     return all;
 }
 
-/* --- On a terminal --- */
+/* --- Output to a terminal --- */
 
-/* Over what was drawn before. */
+/* Draw the table over the previous one. */
 static void draw_table(struct follow *f, const struct cli_claim_list *shown)
 {
     dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
 
     cli_terminal(&f->how.columns, &f->how.lines);
     if (f->drawn > 0)
-        (void)dc_buf_addf(&page, "\033[%zuA", f->drawn); /* up: ECMA-48, CUU */
-    (void)dc_buf_adds(&page, "\r\033[J");                /* clear what is below: ED */
+        (void)dc_buf_addf(&page, "\033[%zuA", f->drawn); /* Move the cursor up (ECMA-48 CUU). */
+    (void)dc_buf_adds(&page, "\r\033[J"); /* Erase everything below the cursor (ECMA-48 ED). */
     size_t head = page.len;
     dc_autobuf struct dc_buf protection = DC_BUF(CLI_PAGE_MAX);
     cli_protection_watch_draw(&f->protection, &f->how, &protection);
@@ -83,7 +85,7 @@ static void draw_table(struct follow *f, const struct cli_claim_list *shown)
         end_watch(f, COPY_EXIT_INTERNAL);
 }
 
-/* --- As lines --- */
+/* --- Output as one line per change --- */
 
 static char *line_of(const struct follow *f, const struct cli_claim *c)
 {
@@ -101,7 +103,7 @@ static char *line_of(const struct follow *f, const struct cli_claim *c)
 static void print_if_new(struct follow *f, const char *key, const char *line)
 {
     if (!key || !line)
-        return; /* reported when it changes again */
+        return; /* Out of memory. Try again at the next change. */
     const char *before = json_string_value(json_object_get(f->reported, key));
     if (before && strcmp(before, line) == 0)
         return;
@@ -136,9 +138,9 @@ static void print_protection_changes(struct follow *f)
     }
 }
 
-/* --- What has come --- */
+/* --- Handling watch events --- */
 
-/* The claim that is waited for. */
+/* End the watch once the requested PVC is populated, has failed or does not exist. */
 static void check_claim(struct follow *f, const struct cli_claim_list *shown)
 {
     if (shown->n == 0 && f->seen) {
@@ -171,7 +173,7 @@ static void on_time(struct dc_loop_timer *t)
         return;
     f->trouble = false;
     if (cli_claim_list_make(claims, populations, dc_clock_wall_ms(), &shown, &ignored) != 0)
-        return; /* out of memory: shown when something comes again */
+        return; /* Out of memory. Try again at the next change. */
     if (f->how.columns && f->output == CLI_OUTPUT_TEXT)
         draw_table(f, &shown);
     for (size_t i = 0;
@@ -200,7 +202,10 @@ static void on_synced(void *arg)
     draw_soon(arg);
 }
 
-/* At the start it is an answer; later it may pass. */
+/*
+ * Before the first sync, denied access or a missing kind is fatal. Other watch errors are
+ * retried.
+ */
 static void on_trouble(void *arg, const struct dc_err *err)
 {
     struct follow *f = arg;
@@ -217,7 +222,7 @@ static void on_trouble(void *arg, const struct dc_err *err)
     if (!f->trouble)
         fprintf(stderr, "%sdecant status: trying again: %s\n", f->drawn ? "\n" : "", err->msg);
     f->trouble = true;
-    f->drawn = 0; /* the table starts over below */
+    f->drawn = 0; /* Draw the next table below the error message. */
 }
 
 static int start_watches(struct follow *f, const char *selector, struct dc_err *err)
@@ -243,8 +248,9 @@ static int start_watches(struct follow *f, const char *selector, struct dc_err *
 }
 
 /*
- * Until Ctrl-C (COPY_EXIT_INTERRUPTED); with a claim until it is filled (COPY_EXIT_OK) or has failed
- * (COPY_EXIT_WRONG). *err: it cannot go on, or the claim is gone.
+ * Watch until Ctrl-C (COPY_EXIT_INTERRUPTED), or until the requested PVC is populated
+ * (COPY_EXIT_OK) or has failed (COPY_EXIT_WRONG). Sets `err` if the watch fails or the PVC does
+ * not exist.
  */
 static enum copy_exit watch_claims(struct cli_session *s, const struct cli_scope *place,
                                    enum cli_output output, struct dc_err *err)
@@ -281,7 +287,9 @@ static enum copy_exit watch_claims(struct cli_session *s, const struct cli_scope
     return f.code;
 }
 
-/* The same, except that a failure does not count if the user has already corrected something. */
+/*
+ * Like watch_claims(), but keep watching after a failure that predates the user's correction.
+ */
 static enum copy_exit watch_attempts(struct cli_session *s, const struct cli_scope *place,
                                      enum cli_output output, struct dc_err *err)
 {
@@ -295,7 +303,7 @@ static enum copy_exit watch_attempts(struct cli_session *s, const struct cli_sco
 
 /* --- The command --- */
 
-/* The claims or the Populations that are asked for; *ret is a new array. */
+/* List the selected PVCs or Populations into a new array. */
 static int fetch_list(struct cli_session *s, const struct cli_scope *place,
                       enum dc_kube_kind kind, json_t **ret, struct dc_err *err)
 {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/status_table.c - claims as a table with bars, as lines, or as JSON. */
+/*
+ * cli/status_table.c - formats the status of PVCs as a table with progress bars, as lines, or
+ * as JSON.
+ */
 #include "cli/claims.h"
 
 #include <inttypes.h>
@@ -14,10 +17,10 @@
 
 enum {
     BAR = 20,
-    PROGRESS = BAR + 10, /* with "[", "] " and the percentage */
-    RATE = 13,           /* "1023.9 MiB/s" */
+    PROGRESS = BAR + 10, /* The bar plus its brackets and the percentage. */
+    RATE = 13,           /* Wide enough for "1023.9 MiB/s". */
     ETA = 8,
-    NOTE = 4, /* how deep a note stands */
+    NOTE = 4, /* Indentation of the message below a row. */
 };
 
 static void percent_text(const struct cli_claim *c, char *ret, size_t size)
@@ -101,7 +104,7 @@ static bool fits_terminal(const struct widths *w, unsigned columns)
 static struct widths measure_widths(const struct cli_text *how, const struct cli_claim *claims,
                                     size_t n)
 {
-    /* What a narrow terminal loses, in this order. */
+    /* Columns to hide or shrink, in this order, until the table fits the terminal. */
     static const size_t reductions[][2] = {
         {COL_NODE, 0}, {COL_RATE, 0}, {COL_PROGRESS, PROGRESS - BAR}, {COL_ETA, 0}};
     struct widths w = {{[COL_PROGRESS] = PROGRESS, [COL_RATE] = RATE, [COL_ETA] = ETA}};
@@ -121,7 +124,7 @@ static struct widths measure_widths(const struct cli_text *how, const struct cli
     return w;
 }
 
-/* color: the escape sequence for the phase, or NULL. */
+/* Write one row. `color` is the escape sequence for the phase column, or NULL. */
 static void write_cells(const struct widths *w, const char *const cells[COLUMNS],
                         const char *color, struct dc_buf *out)
 {
@@ -140,7 +143,7 @@ static void write_cells(const struct widths *w, const char *const cells[COLUMNS]
     (void)dc_buf_adds(out, "\n");
 }
 
-/* Red, green or yellow. */
+/* Return the escape sequence for red (failed), green (done) or yellow (waiting), or NULL. */
 static const char *choose_color(const struct cli_claim *c)
 {
     if (cli_claim_failed(c) || c->state == DC_STATE_STUCK)
@@ -164,7 +167,10 @@ static void write_row(const struct cli_text *how, const struct widths *w,
     write_cells(w, cells, how->color ? choose_color(c) : NULL, out);
 }
 
-/* What it waits for; of one that is being filled what went wrong on the way. */
+/*
+ * Return why the PVC is stuck or waiting, or else its last error, or NULL. The caller frees the
+ * text.
+ */
 static char *note_of(const struct cli_claim *c)
 {
     char age[CLI_AGE_TEXT];
@@ -207,7 +213,7 @@ void cli_text_table(const struct cli_text *how, const struct cli_claim *claims, 
                     struct dc_buf *out)
 {
     const struct widths w = measure_widths(how, claims, n);
-    size_t used = 2; /* lines: the header and the summary */
+    size_t used = 2; /* Rows used so far, starting with the header and the summary. */
 
     write_cells(&w, headers, NULL, out);
     for (size_t i = 0; i < n; i++) {

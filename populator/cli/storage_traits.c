@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/storage_traits.c - see storage_traits.h. */
+/* cli/storage_traits.c - shows and validates the storage traits of a StorageClass. */
 #include "cli/storage_traits.h"
 
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include "kube/object.h"
 #include "runtime/storage/traits.h"
 
-/* Returns NULL if the annotation is set and valid. */
+/* Describe the valid values of an annotation. Returns NULL if it is already set to one. */
 static const char *describe_expected_value(const json_t *class, const char *key)
 {
     unsigned limit;

@@ -6,5 +6,7 @@
 /* A new array of {"trait", "value", "source"}, or NULL if memory runs out. */
 json_t *cli_describe_traits(const json_t *class);
 
-/* Reports the annotations of runtime/storage/traits.h that the controller ignores as invalid. */
+/*
+ * Reports the annotations of runtime/storage/traits.h that the controller ignores as invalid.
+ */
 void cli_check_trait_annotations(const json_t *class, struct cli_findings *f);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/text.c - text for a terminal: cleaned, wrapped and in tables. */
+/* cli/text.c - sanitises and wraps text, and formats tables for a terminal. */
 #include "cli/text.h"
 
 #include <assert.h>
@@ -164,7 +164,7 @@ size_t cli_count_rows(const char *text, unsigned columns)
             rows += columns > 0 && width > 0 ? (width + columns - 1) / columns : 1;
             width = 0;
         } else {
-            width += (*text & 0xc0) != 0x80; /* skip UTF-8 continuation bytes */
+            width += (*text & 0xc0) != 0x80; /* Skip UTF-8 continuation bytes. */
         }
     }
     return rows;

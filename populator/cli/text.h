@@ -1,57 +1,65 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/text.h - text for a terminal, and standard output.
+ * cli/text.h - formats text for a terminal, and writes to standard output.
  *
- * What comes from the cluster may be anybody's: control characters, which could make a terminal
- * do things, become question marks.
+ * Text from the cluster is untrusted, so control characters are replaced with question marks.
  */
 #pragma once
 #include "base/text/buf.h"
 #include "base/text/json.h"
 
-/* Of all that a command prints at once. */
+/* Maximum number of bytes that a command prints at once. */
 #define CLI_PAGE_MAX (64u << 20)
 
 struct cli_text {
-    bool namespaces;  /* a column for them                                    */
-    unsigned columns; /* of the terminal; 0: lines have no end                */
-    unsigned lines;   /* of the terminal; 0: all that there are               */
-    bool color;       /* highlight success and failure */
+    bool namespaces;  /* Show a NAMESPACE column. */
+    unsigned columns; /* Terminal width, or 0 to disable wrapping. */
+    unsigned lines;   /* Terminal height, or 0 for no limit. */
+    bool color;       /* Highlight success and failure. */
 };
 
-/* Append s, without what is no text. */
+/* Append `s`, replacing unprintable characters with question marks. */
 void cli_text_clean(struct dc_buf *out, const char *s);
-/* The same, with spaces up to width and two more. */
+/* Like cli_text_clean(), but pad to `width` and add two spaces. */
 void cli_text_cell(struct dc_buf *out, const char *s, size_t width);
-/* The same, wrapped at columns (0: not) with each line this deep. Ends the line. */
+/*
+ * Like cli_text_clean(), but indent, wrap at `columns` unless that is 0, and end with a
+ * newline.
+ */
 void cli_text_wrap(struct dc_buf *out, const char *s, unsigned indent, unsigned columns);
 /* Whether name ends with one of the space-separated extensions, ignoring case. */
 bool cli_has_extension(const char *name, const char *extensions);
-/* "3 min", "2 h", "5 days" */
+/* Buffer size for an age such as "3 min", "2 h" or "5 days". */
 #define CLI_AGE_TEXT 24
 const char *cli_age_text(int64_t seconds, char ret[CLI_AGE_TEXT]);
 
 #define CLI_ROWS_COLUMNS 8
 
 /*
- * head: names of the columns, at most CLI_ROWS_COLUMNS; the first is the namespace, which is left out unless `how` wants it.
- * rows: an array of arrays of texts, one a column, and behind them what stands below the row; "" or none: nothing.
+ * Format a table. `head` has at most CLI_ROWS_COLUMNS titles; the first column is the
+ * namespace, shown only with how->namespaces. Each row is an array with one string per column,
+ * and optionally another to print below the row.
  */
 void cli_text_rows(const struct cli_text *how, const char *const *head, size_t columns,
                    const json_t *rows, struct dc_buf *out);
 
-/* Columns and lines of the terminal; both 0: it is none. */
+/* Get the size of the terminal. Both values are 0 if standard output is not a terminal. */
 void cli_terminal(unsigned *ret_columns, unsigned *ret_lines);
 /* Whether standard output is a terminal with colors, and NO_COLOR is not set. */
 bool cli_wants_color(void);
 /* The number of rows that text occupies on a terminal of this width, which wraps long lines. */
 size_t cli_count_rows(const char *text, unsigned columns);
-/* Write and flush; DC_INTERNAL. */
+/* Write to standard output and flush it. Fails with DC_INTERNAL. */
 int cli_print(const char *text, struct dc_err *err);
-/* The same for a value, on one line. Takes value; NULL is DC_NO_MEMORY. */
+/*
+ * Print a JSON value on one line, taking ownership of it. A NULL value fails with DC_NO_MEMORY.
+ */
 int cli_print_json(json_t *value, struct dc_err *err);
-/* The text that cli_print_json() prints, from malloc; NULL if out of memory. */
+/*
+ * Return the text that cli_print_json() would print, or NULL if out of memory. The caller frees
+ * it.
+ */
 char *cli_format_json(const json_t *value);
-/* Make these two functions produce YAML documents for the rest of the process. */
+/* Make cli_print_json() and cli_format_json() produce YAML for the rest of the process. */
 void cli_use_yaml(void);
 bool cli_uses_yaml(void);

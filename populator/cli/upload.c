@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/upload.c - decant upload: a file into a claim.
+ * cli/upload.c - decant upload: populates a PVC from a local file.
  *
- *     checksum -> claim and Upload, found or made -> ready -> route to the gateway
- *         -> which byte is wanted -> bytes -> filled -> bound
+ * The command computes the checksum, finds or creates the PVC and its Upload, and waits until
+ * that is ready. It then asks the gateway where to resume, sends the data, and waits until the
+ * PVC is Bound.
  *
- * A cut goes back to "ready": token, route and byte are asked for again, until nothing has moved for
- * --patience. Another run goes on where this one was when the Upload says that it was the same file.
+ * After a lost connection it fetches the token and offset again, until there has been no
+ * progress for --patience seconds. A later run resumes if the Upload's annotation identifies
+ * the same file.
  */
 #include "cli/commands.h"
 
@@ -38,13 +40,14 @@ struct upload {
     struct copy_display display;
     struct dc_fill_progress progress;
     char checksum[DC_DIGEST_TEXT];
-    bool by_forward; /* no other route, or none that was asked for     */
-    bool by_system;  /* the gateway's certificate is not the controller's */
-    bool sending;    /* bytes of this run have gone out               */
+    /* Use a port-forward, because of --forward or because the gateway is unreachable. */
+    bool by_forward;
+    bool by_system; /* Use the system's CAs, because Decant's CA did not verify the gateway. */
+    bool sending;   /* This run has sent some data. */
     uint64_t resumed;
-    uint64_t moved_ns; /* when bytes have moved last                  */
+    uint64_t moved_ns; /* Time of the last progress. */
     uint64_t begun_ns;
-    unsigned refused; /* tokens, in a row                            */
+    unsigned refused; /* Number of consecutive token rejections. */
     enum copy_exit code;
 };
 
@@ -63,7 +66,7 @@ static uint64_t get_deadline(const struct upload *u)
 static bool on_digest(void *arg, uint64_t done)
 {
     struct upload *u = arg;
-    struct dc_err ignored = {0}; /* what it is about comes again */
+    struct dc_err ignored = {0}; /* An event loop error would recur in a later call. */
 
     u->progress.state = DC_FILL_VERIFYING;
     u->progress.image = u->image.size;
@@ -87,7 +90,7 @@ static int take_checksum(struct upload *u, const char *wanted, struct dc_err *er
     return rc;
 }
 
-/* --- The route to the gateway --- */
+/* --- Connecting to the gateway --- */
 
 static int choose_route(struct upload *u, struct dc_err *err)
 {
@@ -115,7 +118,10 @@ static int choose_route(struct upload *u, struct dc_err *err)
     return 0;
 }
 
-/* Somebody may have brought a certificate of the gateway's that clients know anyway. */
+/*
+ * After a certificate error, switch to the system's CAs and return true. An administrator may
+ * have given the gateway a publicly trusted certificate.
+ */
 static bool try_system(struct upload *u, const struct cli_gateway_reply *reply)
 {
     if (!u->gateway.ca_pem || reply->status != 0 || reply->err.kind != DC_DENIED)
@@ -124,7 +130,10 @@ static bool try_system(struct upload *u, const struct cli_gateway_reply *reply)
     return true;
 }
 
-/* Nobody answers at that URL: it may be one for inside the cluster. */
+/*
+ * After a connection error, switch to a port-forward and return true. The URL may work only
+ * inside the cluster.
+ */
 static bool try_forward(struct upload *u, const struct cli_gateway_reply *reply)
 {
     if (u->by_forward || u->s->url || u->sending || reply->status != 0 ||
@@ -136,11 +145,11 @@ static bool try_forward(struct upload *u, const struct cli_gateway_reply *reply)
     return true;
 }
 
-/* --- One try --- */
+/* --- One upload attempt --- */
 
 enum step { STEP_DONE, STEP_AGAIN, STEP_FAILED };
 
-/* Fatal, or something that may pass. */
+/* Decide whether a failed request is fatal or should be retried. */
 static enum step judge_answer(struct upload *u, const struct cli_gateway_reply *reply,
                               struct dc_err *err)
 {
@@ -156,9 +165,10 @@ static enum step judge_answer(struct upload *u, const struct cli_gateway_reply *
         return STEP_FAILED;
     }
     bool token = reply->status == 401 || reply->status == 403;
+    /* Retry a rejected token once, since it may just have been renewed. */
     bool passes = reply->status == 404 || reply->status >= 500 ||
                   (reply->status == 409 && (kind == DC_PRECONDITION || u->sending)) ||
-                  (token && ++u->refused < 2); /* it may just have been renewed */
+                  (token && ++u->refused < 2);
     if (!token)
         u->refused = 0;
     if (passes)
@@ -178,7 +188,10 @@ static void on_sent(void *arg, uint64_t upto)
     show_progress(u);
 }
 
-/* What has come before is of this file: it was sent by this run, or the Upload says so. */
+/*
+ * Return the offset to resume at, or 0 unless the data received so far is known to come from
+ * this file.
+ */
 static uint64_t first_byte(const struct upload *u, const struct cli_gateway_reply *reply)
 {
     bool same = reply->offset > 0 && reply->length == u->image.size &&
@@ -215,7 +228,10 @@ static enum step put_image(struct upload *u, const struct cli_gateway_reply *ask
     return judge_answer(u, &reply, err);
 }
 
-/* All has gone out and the answer was lost: what came of it the agent still says. */
+/*
+ * Whether all data has arrived although the response was lost. A later status request then
+ * gives the result.
+ */
 static bool all_is_there(const struct upload *u, const struct cli_gateway_reply *reply)
 {
     return u->sending && reply->offset == u->image.size && reply->length == u->image.size;
@@ -268,7 +284,7 @@ static int send_all(struct upload *u, struct dc_err *err)
     }
 }
 
-/* --- From beginning to end --- */
+/* --- The command --- */
 
 static enum copy_exit exit_of(const struct upload *u, const struct dc_err *err)
 {

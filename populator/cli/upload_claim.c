@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cli/upload_claim.c - find or create the claim of an upload; wait until it is ready, and until it is bound.
+ * cli/upload_claim.c - finds or creates the PVC and Upload, and waits until the Upload is ready
+ * and the PVC is Bound.
  *
- * Field names: deploy/crds/uploads.yaml.
+ * The fields are defined in deploy/crds/uploads.yaml.
  */
 #include "cli/upload.h"
 
@@ -25,7 +26,7 @@
 #include "kube/plugin.h"
 #include "runtime/names.h"
 
-/* On the Upload: which file has been begun (struct cli_upload_file, mark). */
+/* Annotation on the Upload with the fingerprint of the file that is being sent. */
 #define MARK_KEY DC_KUBE_GROUP "/upload-file"
 
 static int no_memory(struct dc_err *err)
@@ -33,7 +34,7 @@ static int no_memory(struct dc_err *err)
     return dc_fail(err, DC_NO_MEMORY, 0, "upload");
 }
 
-/* --- What is made --- */
+/* --- The Upload manifest --- */
 
 json_t *cli_upload_make_source(const struct cli_upload_claim *a)
 {
@@ -52,7 +53,7 @@ json_t *cli_upload_make_source(const struct cli_upload_claim *a)
                                                                               : NULL;
 }
 
-/* --- One request --- */
+/* --- API requests --- */
 
 static enum dc_kube_answer get_object(struct cli_upload_claim *a, enum dc_kube_kind kind,
                                       const char *name, json_t **ret, struct dc_err *err)
@@ -63,7 +64,7 @@ static enum dc_kube_answer get_object(struct cli_upload_claim *a, enum dc_kube_k
     return cli_ask_one(a->session, &request, ret, err);
 }
 
-/* --- Found or made --- */
+/* --- Finding or creating the objects --- */
 
 static void set_unfinished(const struct cli_upload_claim *a)
 {
@@ -94,7 +95,9 @@ static bool is_upload_owned(const struct cli_upload_claim *a)
                                         "uid", a->claim_uid);
 }
 
-/* Deletion is suggested only for a PVC that is empty, and that this command can create again. */
+/*
+ * Deletion is suggested only for a PVC that is empty, and that this command can create again.
+ */
 static void advise_new_claim(const struct cli_upload_claim *a, const char *change,
                              struct dc_err *err)
 {
@@ -119,7 +122,10 @@ static bool have_patterns_failed(const struct cli_upload_claim *a, const json_t 
                            "SourceNotFound");
 }
 
-/* Decant reads the spec of an Upload again only after a failure. */
+/*
+ * If the Upload failed because its patterns matched no file, update its spec and retry. Decant
+ * reads the spec again only after a failure.
+ */
 static int correct_patterns(struct cli_upload_claim *a, struct dc_err *err)
 {
     dc_autojson json_t *population = NULL, *wanted = cli_upload_make_source(a);
@@ -172,7 +178,10 @@ static void warn_of_ignored_options(const struct cli_upload_claim *a, const json
                    a->claim, dc_json_text_or_empty(claim, "spec.resources.requests.storage"));
 }
 
-/* What it must be is what was asked for: it was fixed when the claim was begun. */
+/*
+ * Check that an existing Upload matches the options. Its settings were fixed when Decant began
+ * to populate the PVC.
+ */
 static int check_upload(const struct cli_upload_claim *a, const json_t *upload,
                         struct dc_err *err)
 {
@@ -258,7 +267,7 @@ int cli_upload_claim_create(struct cli_upload_claim *a, struct dc_err *err)
     return 0;
 }
 
-/* --- Ready --- */
+/* --- Waiting until the Upload is ready --- */
 
 static void forget_token(struct cli_upload_claim *a)
 {
@@ -276,7 +285,10 @@ static int decode_member(const json_t *data, const char *key, char **ret, struct
     return value && value[0] ? dc_base64_decode(value, ret, NULL, err) : 0;
 }
 
-/* The Secret's, or one's own where one may not read it. */
+/*
+ * Read the upload token and CA from the Secret. If access is denied, use the user's own bearer
+ * token.
+ */
 static int take_token(struct cli_upload_claim *a, const char *secret, struct dc_err *err)
 {
     const struct dc_kube_config *own = dc_kube_plugin_credentials(&a->session->config);
@@ -290,7 +302,7 @@ static int take_token(struct cli_upload_claim *a, const char *secret, struct dc_
         return a->token ? 0 : no_memory(err);
     }
     if (got == DC_KUBE_NOT_FOUND || (got == DC_KUBE_UNKNOWN && !a->session->interrupted))
-        dc_err_clear(err); /* without a token yet: try again */
+        dc_err_clear(err); /* There is no token yet, so the caller retries. */
     else if (got != DC_KUBE_DONE)
         return dc_wrap(err, "the token for the upload");
     if (decode_member(json_object_get(found, "data"), "token", &a->token, err) != 0 ||
@@ -318,7 +330,7 @@ static enum cli_progress take_access(struct cli_upload_claim *a, struct dc_buf *
     return a->token ? CLI_DONE : CLI_WAITS;
 }
 
-/* Done when the PVC is Bound. */
+/* Returns CLI_DONE when the PVC is Bound. */
 static enum cli_progress check_bound(void *arg, struct dc_buf *state, struct dc_err *err)
 {
     struct cli_upload_claim *a = arg;
@@ -344,7 +356,7 @@ static enum cli_progress check_bound(void *arg, struct dc_buf *state, struct dc_
     return CLI_WAITS;
 }
 
-/* Done when the gateway accepts data, or when the PVC already contains it. */
+/* Returns CLI_DONE when the gateway accepts data, or when the PVC already contains it. */
 static enum cli_progress check_ready(void *arg, struct dc_buf *state, struct dc_err *err)
 {
     struct cli_upload_claim *a = arg;
@@ -384,7 +396,7 @@ enum cli_awaits cli_upload_claim_ready(struct cli_upload_claim *a, uint64_t unti
     return a->filled ? CLI_AWAITS_NOTHING : CLI_AWAITS_BYTES;
 }
 
-/* --- The note --- */
+/* --- The annotation that identifies the file --- */
 
 bool cli_upload_claim_begun(const struct cli_upload_claim *a, const char *mark)
 {
@@ -401,13 +413,13 @@ void cli_upload_claim_note(struct cli_upload_claim *a, const char *mark)
                                             .ref = {DC_KUBE_UPLOAD, a->ns, a->upload, NULL},
                                             .body = body};
     dc_autojson json_t *after = NULL;
-    struct dc_err ignored = {0}; /* then another run starts over */
+    struct dc_err ignored = {0}; /* Without the annotation, a later run starts over. */
 
     if (body)
         (void)cli_ask_one(a->session, &request, &after, &ignored);
 }
 
-/* --- Bound --- */
+/* --- Waiting until the PVC is Bound --- */
 
 int cli_upload_claim_bound(struct cli_upload_claim *a, uint64_t until_ns, struct dc_err *err)
 {

@@ -10,7 +10,10 @@
 #include "cli/upload.h"
 #include "cli/wait.h"
 
-/* CLI_CONTENT_AUTO if only the file's bytes can tell. */
+/*
+ * Determine the content type from the options, the Upload and the file name. Returns
+ * CLI_CONTENT_AUTO if the data has to be inspected.
+ */
 static enum cli_content find_stated_content(const struct cli_upload_claim *a,
                                             const struct cli_upload_file *file)
 {
@@ -25,7 +28,10 @@ static enum cli_content find_stated_content(const struct cli_upload_claim *a,
     if (dc_json_text_is(a->observed, "spec.contentType", "kubevirt") ||
         s->volume_mode == CLI_MODE_BLOCK)
         return CLI_CONTENT_IMAGE;
-    /* In an import, by contrast, a web page is usually a mistaken link to a download. */
+    /*
+     * Treat HTML as an ordinary file. decant import does not, because there it usually means a
+     * wrong download link.
+     */
     if (cli_guess_content(file->path) == CLI_CONTENT_FILES ||
         cli_has_extension(file->path, ".html .htm"))
         return CLI_CONTENT_FILES;
@@ -34,7 +40,10 @@ static enum cli_content find_stated_content(const struct cli_upload_claim *a,
                : CLI_CONTENT_AUTO;
 }
 
-/* With --size or an existing PVC, scripts rely on any raw data being written as a disk. */
+/*
+ * Decide whether raw data with an ambiguous extension is a disk or a file. With --size or an
+ * existing PVC, scripts rely on the default being a disk.
+ */
 static enum cli_content choose_disk_or_file(const struct cli_upload_claim *a,
                                             const struct cli_upload_file *file,
                                             const struct dc_source_info *info)
@@ -52,7 +61,10 @@ static enum cli_content choose_disk_or_file(const struct cli_upload_claim *a,
     return CLI_CONTENT_IMAGE;
 }
 
-/* Also resolves CLI_CONTENT_AUTO. Returns 0 if the size is unknown, with the cause in *err. */
+/*
+ * Return the space that the data needs, and resolve CLI_CONTENT_AUTO. Returns 0 if the size is
+ * unknown, with any error in *err.
+ */
 static uint64_t measure_file(struct cli_upload_claim *a, const struct cli_upload_file *file,
                              struct dc_err *err)
 {

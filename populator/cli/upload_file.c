@@ -24,7 +24,8 @@
 #include "decant/cleanup.h"
 
 #define PART_BYTES (1u << 20)
-#define EDGE_BYTES (64u << 10) /* of its start, and of its end, for the mark */
+/* Number of bytes at each end of the file that go into its fingerprint. */
+#define EDGE_BYTES (64u << 10)
 
 static int size_of(int fd, const struct stat *st, uint64_t *ret, struct dc_err *err)
 {
@@ -92,7 +93,9 @@ static bool is_interrupted(void *arg, struct dc_err *err)
     return err->kind != DC_OK;
 }
 
-/* Nothing shows that a directory or a stream is unchanged, so a later run must not resume it. */
+/*
+ * Nothing shows that a directory or a stream is unchanged, so a later run must not resume it.
+ */
 static void set_unique_mark(struct cli_upload_file *i)
 {
     (void)snprintf(i->mark, sizeof i->mark, "once %" PRId64 " %" PRIu64, dc_clock_wall_ms(),
@@ -182,7 +185,10 @@ int cli_upload_wrap_file(struct cli_upload_file *i, const char *name, struct dc_
     i->file_size = i->size;
     i->size = i->tar_header.len + dc_align_up(i->size, DC_TAR_BLOCK_BYTES) + DC_TAR_END_BYTES;
 
-    /* An upload under another name must not resume after the old header. */
+    /*
+     * Add the name to the fingerprint, so that an upload under another name does not resume
+     * after the old tar header.
+     */
     const size_t len = strlen(i->mark);
     (void)snprintf(i->mark + len, sizeof i->mark - len, " %08" PRIx32,
                    (uint32_t)dc_hash_text(name));

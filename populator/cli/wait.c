@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/wait.c - how commands wait for the cluster, and what they report when they stop waiting. */
+/*
+ * cli/wait.c - how commands wait for the cluster, and what they report when they stop waiting.
+ */
 #include "cli/wait.h"
 
 #include <inttypes.h>
@@ -18,7 +20,10 @@
 /* How long the API server may be unreachable during a wait that has no deadline. */
 #define OUTAGE_NS (120 * DC_NS_PER_S)
 
-/* Returns false if standard error is not a terminal that can do that. */
+/*
+ * Erase the progress line. Returns false if standard error is not a terminal that supports
+ * this.
+ */
 static bool erase_progress(void)
 {
     const char *term = getenv("TERM");

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/wait.h - how commands wait for the cluster, and what they report when they stop waiting. */
+/*
+ * cli/wait.h - how commands wait for the cluster, and what they report when they stop waiting.
+ */
 #pragma once
 #include "base/text/buf.h"
 #include "cli/cluster_session.h"
@@ -7,9 +9,9 @@
 enum cli_progress { CLI_WAITS, CLI_DONE, CLI_FAILED };
 
 /*
- * Read the current state. With CLI_WAITS, describe it in `state`; a leading '\r' marks a progress
- * figure, which a terminal updates in place. With CLI_FAILED, set *err unless the caller reports
- * the failure itself.
+ * Read the current state. With CLI_WAITS, describe it in `state`; a leading '\r' marks a
+ * progress figure, which a terminal updates in place. With CLI_FAILED, set *err unless the
+ * caller reports the failure itself.
  */
 typedef enum cli_progress cli_check_fn(void *arg, struct dc_buf *state, struct dc_err *err);
 

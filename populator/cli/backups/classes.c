@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/classes.c - maps the classes that a backup has recorded to those of a cluster. */
+/* backups/classes.c - maps the StorageClasses recorded in a backup to those of the cluster. */
 #include "cli/backups/classes.h"
 
 #include <stdio.h>
@@ -18,10 +18,13 @@
 struct mapping {
     const struct dc_opt_list *given;
     const json_t *classes;
-    json_t *seen; /* names of the classes that the backup has */
+    json_t *seen; /* Names of the StorageClasses found in the backup so far. */
 };
 
-/* The last one that applies; NULL: none does. */
+/*
+ * Return the StorageClass that --storage-class selects in place of `old`, or NULL. OLD=NEW wins
+ * over a plain name, and a later option over an earlier one.
+ */
 static const char *find_given(const struct dc_opt_list *given, const char *old)
 {
     const char *pair = NULL, *alone = NULL;
@@ -37,7 +40,10 @@ static const char *find_given(const struct dc_opt_list *given, const char *old)
     return pair ? pair : alone;
 }
 
-/* old "": it is not recorded. */
+/*
+ * Set storageClassName in `spec`. `old` is the original StorageClass, or "" if the backup did
+ * not record it. Returns false if out of memory.
+ */
 static bool set_class(struct mapping *m, json_t *spec, const char *old)
 {
     const bool is_new = old[0] && !dc_json_texts_have(m->seen, old);
@@ -54,7 +60,7 @@ static bool set_class(struct mapping *m, json_t *spec, const char *old)
                   "decant backups recover: the cluster has no StorageClass %s, so its default "
                   "is used; --storage-class %s=NAME chooses another",
                   old, old);
-    (void)json_object_del(spec, CLASS); /* may be absent */
+    (void)json_object_del(spec, CLASS);
     return true;
 }
 
@@ -122,8 +128,8 @@ int backups_check_class(const json_t *claim, const json_t *classes, struct dc_er
     json_array_foreach (classes, i, class) {
         if (wanted ? strcmp(dc_name(class), wanted) == 0 : is_default_class(class))
             return 0;
-        (void)dc_buf_addf(&names, "%s%s", i > 0 ? ", " : "",
-                          dc_name(class)); /* as many as fit */
+        /* The list of names may be truncated. */
+        (void)dc_buf_addf(&names, "%s%s", i > 0 ? ", " : "", dc_name(class));
     }
     return dc_fail(
         err, DC_NOT_FOUND, 0,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/create.c - create the objects of a recovery in a cluster, and wait for its volumes. */
+/* backups/create.c - creates the objects of a backup in a cluster, and waits for its PVCs. */
 #include "cli/backups/create.h"
 
 #include <stdio.h>
@@ -17,19 +17,22 @@
 #include "copy/report.h"
 #include "kube/object.h"
 
-#define REPORT_MS 30000u /* between two lines about a volume that only grows */
+/* Interval between progress lines for a PVC whose phase and reason stay the same. */
+#define REPORT_MS 30000u
 
-#define STATE_OF "persistent-state-for" /* the label of KubeVirt's claim for TPM and UEFI */
+/* KubeVirt's label on the PVC that holds a VM's TPM and UEFI state. */
+#define STATE_OF "persistent-state-for"
 
 struct creation {
     const struct backups_settings *settings;
     const struct backups_objects *objects;
     struct cli_session session;
     const char *ns;
-    json_t *missing; /* the objects to create */
-    json_t *items;   /* what was done with each, for JSON */
+    json_t *missing; /* The objects that still have to be created. */
+    json_t *items;   /* The action taken for each object, for the JSON output. */
     unsigned obstacles;
-    enum copy_exit code; /* of a failure whose kind does not tell; OK: it does */
+    /* Exit code of a failure, or COPY_EXIT_OK to derive it from the error. */
+    enum copy_exit code;
 };
 
 static const char *name_of(const json_t *object)
@@ -37,7 +40,10 @@ static const char *name_of(const json_t *object)
     return dc_json_text_or_empty(object, "metadata.name");
 }
 
-/* Whoever may write the bucket chooses the documents, so none is created outside the namespace. */
+/*
+ * Look up the object's kind. Only namespaced kinds are accepted, because anyone who can write
+ * to the bucket controls the manifests.
+ */
 static int find_kind(const json_t *object, enum dc_kube_kind *ret, struct dc_err *err)
 {
     for (int kind = 0; kind < DC_KUBE_KINDS; kind++) {
@@ -56,7 +62,7 @@ static int find_kind(const json_t *object, enum dc_kube_kind *ret, struct dc_err
                    dc_json_text_or_empty(object, "apiVersion"));
 }
 
-/* *ret NULL: there is none. */
+/* Get an object. If it does not exist, succeed and leave *ret unchanged. */
 static int get_object(struct creation *c, struct dc_kube_ref ref, json_t **ret,
                       struct dc_err *err)
 {
@@ -76,16 +82,19 @@ static int report_object(struct creation *c, const json_t *object, const char *a
     if (c->settings->output == CLI_OUTPUT_TEXT)
         copy_line(stdout, "%s %s: %s", kind, name_of(object),
                   strcmp(action, "filled") == 0 ? "populated" : action);
-    (void)fflush(stdout); /* a failure is seen at the end */
+    (void)fflush(stdout); /* Write errors are checked before the command exits. */
     if (json_array_append_new(c->items, json_pack("{ss ss ss}", "kind", kind, "name",
                                                   name_of(object), "action", action)) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "result");
     return 0;
 }
 
-/* --- What is in the way --- */
+/* --- Checking for conflicts --- */
 
-/* Who may not list them is not held up: *ret then stays NULL. */
+/*
+ * List objects. If access is denied or the kind is not served, succeed and leave *ret
+ * unchanged.
+ */
 static int list_objects(struct creation *c, const struct dc_kube_request *list, json_t **ret,
                         struct dc_err *err)
 {
@@ -112,7 +121,10 @@ static bool has_key(const json_t *secret, const char *name)
     return false;
 }
 
-/* KubeVirt starts a machine with any claim that has this label. */
+/*
+ * Report a conflict for each PVC that is not from the backup but is labelled as this VM's TPM
+ * and UEFI state. KubeVirt would start the VM with any such PVC.
+ */
 static int check_machine_state(struct creation *c, const json_t *machine, struct dc_err *err)
 {
     const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_PVC, .ns = c->ns},
@@ -149,7 +161,7 @@ static int check_login(struct creation *c, json_t *login, struct dc_err *err)
     if (get_object(c, ref, &existing, err) != 0) {
         if (err->kind != DC_DENIED || has_data)
             return -1;
-        dc_err_clear(err); /* one may use a Secret without being allowed to read it */
+        dc_err_clear(err); /* A user may reference a Secret without permission to read it. */
         return 0;
     }
     if (existing && is_secret &&
@@ -239,9 +251,12 @@ static int check_cluster(struct creation *c, struct dc_err *err)
     return 0;
 }
 
-/* --- Create --- */
+/* --- Creating the objects --- */
 
-/* Who may not look at namespaces has been given one. */
+/*
+ * Create the namespace unless it exists. If the user may not read namespaces, assume that it
+ * exists.
+ */
 static int create_namespace(struct creation *c, struct dc_err *err)
 {
     dc_autojson json_t *existing = NULL, *made = NULL;
@@ -263,7 +278,10 @@ static int create_namespace(struct creation *c, struct dc_err *err)
                : -1;
 }
 
-/* A dry run of a pod or a machine fails for what it refers to and what is not there yet. */
+/*
+ * Create the missing objects. In a dry run, ignore the rejection of a pod or VM, since the
+ * objects that it references do not exist yet.
+ */
 static int create_objects(struct creation *c, bool dry_run, struct dc_err *err)
 {
     const json_t *object;
@@ -293,7 +311,10 @@ static int create_objects(struct creation *c, bool dry_run, struct dc_err *err)
     return 0;
 }
 
-/* As KubeVirt's own claim does. A later machine of that name would get this TPM otherwise. */
+/*
+ * Make the VM the owner of the PVC with its TPM and UEFI state, as KubeVirt does. Otherwise a
+ * later VM of the same name would inherit that state.
+ */
 static int tie_state_to_machine(struct creation *c, struct dc_err *err)
 {
     const json_t *stored = dc_json_find(c->objects->documents, "kind", "VirtualMachine"),
@@ -328,15 +349,15 @@ static int tie_state_to_machine(struct creation *c, struct dc_err *err)
     return 0;
 }
 
-/* --- Wait --- */
+/* --- Waiting for the PVCs --- */
 
 struct watched {
     bool filled;
-    char said[256]; /* phase and reason */
+    char said[256]; /* The phase and reason that were last printed. */
     uint64_t done, said_ms;
 };
 
-/* *ret_moved: it has come further. */
+/* Poll one PVC and print its progress. Sets *ret_moved if the PVC has made progress. */
 static int watch_claim(struct creation *c, const char *name, struct watched *w, bool *ret_moved,
                        struct dc_err *err)
 {
@@ -371,7 +392,7 @@ static int watch_claim(struct creation *c, const char *name, struct watched *w, 
 
 struct volumes {
     struct creation *creation;
-    struct watched *all; /* one for each document */
+    struct watched *all; /* One entry for each manifest of the backup. */
     uint64_t moved_ms;
 };
 
@@ -385,7 +406,7 @@ static enum cli_progress check_volumes(void *arg, struct dc_buf *state, struct d
     bool moved = false;
     size_t i;
 
-    (void)state; /* Each PVC gets its own lines. */
+    (void)state; /* watch_claim() prints the state of each PVC instead. */
     json_array_foreach (c->objects->documents, i, claim) {
         if (!backups_is_claim(claim) || v->all[i].filled ||
             dc_json_texts_have(c->objects->lost, name_of(claim)))
@@ -423,7 +444,7 @@ static int await_volumes(struct creation *c, struct dc_err *err)
                : -1;
 }
 
-/* --- The session --- */
+/* --- Running the recovery --- */
 
 static int run_creation(struct creation *c, struct dc_err *err)
 {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * backups/create.h - create the objects of a recovery in a cluster, and wait for its volumes.
+ * backups/create.h - creates the objects of a backup in a cluster, and waits for its PVCs.
  *
- *     nothing is in the way -> the namespace exists -> the API server would take each object -> they are created, in their order
- *
- * No object is ever changed or deleted, so that the same command goes on after any interruption.
+ * The steps are: check for conflicting objects, create the namespace, submit each object as a
+ * dry run, and create the objects in order. Existing objects are never replaced or deleted, so
+ * the same command can continue after any interruption.
  */
 #pragma once
 #include "base/text/json.h"
@@ -12,13 +12,19 @@
 
 struct backups_objects {
     const char *backup;
-    json_t *documents; /* as backups_rewrite() has left them */
-    /* The Secrets and ConfigMaps that its Imports name. One without data has to exist. */
+    json_t *documents; /* The manifests, after backups_rewrite(). */
+    /*
+     * The Secrets and ConfigMaps that the Imports reference. An entry without `data` must
+     * already exist in the cluster.
+     */
     json_t *logins;
-    const char *key; /* the name of the backup's; "": it has none */
-    json_t *lost;    /* names of the claims whose volumes cannot be salvaged */
+    const char *key; /* Name of the backup's encryption key, or "" if it is not encrypted. */
+    json_t *lost;    /* Names of the PVCs whose data cannot be salvaged. */
 };
 
-/* The whole session, with what is printed; but not the message of a failure. */
+/*
+ * Connect to the cluster, create the objects and print the result. Returns the exit code. The
+ * caller prints the message in `err`.
+ */
 enum copy_exit backups_create(const struct backups_settings *s,
                               const struct backups_objects *objects, struct dc_err *err);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * backups/files.c - decant backups files and extract: the tar of a volume with files, read from its first byte to its last.
+ * backups/files.c - decant backups files and extract: read the tar archive of a backed-up
+ * volume from start to end.
  *
- * Only its end proves the checksum, so a file gets its name after that.
+ * The checksum can be verified only at the end, so an extracted file keeps a temporary name
+ * until then.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -26,23 +28,23 @@ struct reading {
     struct dc_backup *backup;
     struct backups_manifests manifests;
     const json_t *volume;
-    size_t lost; /* blocks that --salvage has passed */
+    size_t lost; /* Number of damaged blocks that --salvage has skipped. */
 
-    /* extract */
+    /* The remaining fields are used only by `decant backups extract`. */
     char wanted[PATH_MAX];
     int fd;
     struct backups_directory directory;
-    enum {
-        NOT_SEEN,
-        LINKED,
-        SAVED
-    } found; /* LINKED: wanted is the first name of a file with several */
+    /*
+     * LINKED means that the requested file is a hard link, and `wanted` has been changed to its
+     * target.
+     */
+    enum { NOT_SEEN, LINKED, SAVED } found;
 };
 
 typedef int entry_fn(struct reading *r, struct dc_tar_entries *tar,
                      const struct dc_tar_entry *e, struct dc_err *err);
 
-/* --- Both --- */
+/* --- Reading the tar archive --- */
 
 static int choose_volume(struct reading *r, struct dc_err *err)
 {
@@ -58,7 +60,7 @@ static int choose_volume(struct reading *r, struct dc_err *err)
     json_array_foreach (r->manifests.volumes, i, volume) {
         if (!dc_json_text_is(json_object_get(volume, "import"), "spec.contentType", "archive"))
             continue;
-        (void)json_array_append(names, json_object_get(volume, "name")); /* for a message */
+        (void)json_array_append(names, json_object_get(volume, "name"));
         if (!wanted || dc_json_text_is(volume, "name", wanted))
             r->volume = volume;
     }
@@ -74,7 +76,7 @@ static int choose_volume(struct reading *r, struct dc_err *err)
     return 0;
 }
 
-/* last: the path of the last entry that was begun. */
+/* Call `each` for every tar entry. `last` receives the path of the most recent entry. */
 static int read_tar(struct reading *r, const struct unpack_input *input, entry_fn *each,
                     char last[PATH_MAX], struct dc_err *err)
 {
@@ -106,7 +108,10 @@ static int salvage_entries(struct reading *r, entry_fn *each, struct dc_err *err
         0)
         return -1;
     while (r->found != LINKED && backups_salvage_seek(&s, &header, err) == 0) {
-        /* The tar of the volume has no end before its last file. */
+        /*
+         * Another header follows the end of the archive without any damage in between. So that
+         * archive was a tar file inside the volume, not the volume itself.
+         */
         if (header == BACKUPS_IN_SAME_RUN) {
             copy_line(stderr,
                       "decant backups %s: what was read after the damage, up to %s, was the "
@@ -145,7 +150,7 @@ static int read_entries(struct reading *r, entry_fn *each, struct dc_err *err)
                : -1;
 }
 
-/* Without "./" or "/" before it, and "/" behind it. */
+/* Copy `path` to `ret` without a leading "./" or "/" and without trailing slashes. */
 static const char *clean_path(const char *path, char ret[PATH_MAX])
 {
     while (path[0] == '/' || strncmp(path, "./", 2) == 0)
@@ -169,7 +174,7 @@ static const char *name_type(const struct dc_tar_entry *e)
 
 /* --- decant backups files --- */
 
-/* JSON has no place for bytes that are no UTF-8. */
+/* Return the path as a JSON string, escaped if it is not valid UTF-8. */
 static json_t *make_path(const char *path)
 {
     char escaped[4 * PATH_MAX];
@@ -245,12 +250,16 @@ static int save_entry(struct reading *r, struct dc_tar_entries *tar,
                             e->symlink);
     if (!S_ISREG(e->mode))
         return backups_fail(&r->store, USAGE, err, "%.300s is not a regular file", path);
-    if (ftruncate(r->fd, 0) != 0) /* --salvage may have taken another file for it */
+    /* --salvage may already have saved a false match from a nested tar file. */
+    if (ftruncate(r->fd, 0) != 0)
         return dc_fail(err, DC_DEVICE, errno, "write the file");
     if (dc_tar_entries_save(tar, r->fd, err) != 0)
         return -1;
     r->found = SAVED;
-    /* Not every file system keeps them. Its owner is whoever runs this, so it gets no setuid bit. */
+    /*
+     * Ignore errors, because not every file system stores modes and times. The file belongs to
+     * the current user, so drop its setuid bit.
+     */
     (void)fchmod(r->fd, e->mode & ACCESSPERMS);
     (void)futimens(r->fd, times);
     return 0;
@@ -283,7 +292,10 @@ static int find_file(struct reading *r, struct dc_err *err)
                         dc_json_str(r->volume, "name"), r->backup->name, r->wanted);
 }
 
-/* Where a file system cannot refuse to replace it (NFS), a link does. */
+/*
+ * Flush the temporary file and rename it without replacing an existing file. Use link() where
+ * RENAME_NOREPLACE is unsupported, as on NFS.
+ */
 static int name_file(int fd, const char *part, const char *to, struct dc_err *err)
 {
     if (fsync(fd) == 0 && (renameat2(AT_FDCWD, part, AT_FDCWD, to, RENAME_NOREPLACE) == 0 ||
@@ -329,7 +341,10 @@ static int extract_file(struct reading *r, struct dc_err *err)
     return 0;
 }
 
-/* The file is buffered, so that the reader of a pipe gets only verified data. */
+/*
+ * Write the file to standard output. It goes through a temporary file, so that the reader of a
+ * pipe gets only verified data.
+ */
 static int print_file(struct reading *r, struct dc_err *err)
 {
     const char *tmp = getenv("TMPDIR"), *directory = tmp && tmp[0] ? tmp : "/var/tmp";

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/list.c - decant backups list: the catalogue as a table or as JSON. */
+/*
+ * backups/list.c - decant backups list: prints the backups in a bucket as a table or as JSON.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -35,7 +37,9 @@ static json_t *describe_backup(const struct dc_backup *b)
         "lineage", b->lineages, "indications", copy_text_json(b->record.indications));
 }
 
-/* The latest folder that it needs, and how many more. */
+/*
+ * Return the BUILDS ON column: the latest backup that `b` depends on, and the number of others.
+ */
 static json_t *describe_base(const struct dc_catalogue *c, const struct dc_backup *b)
 {
     const size_t n = json_array_size(b->needs);
@@ -75,7 +79,7 @@ static json_t *make_row(const struct dc_catalogue *c, const struct dc_backup *b)
                      describe_problem(b));
 }
 
-/* One line for each run of backups with one owner. */
+/* Append one line for each owner, with the names of its first and last backup. */
 static void add_owners(const struct backups_store *store, struct dc_buf *out)
 {
     const struct dc_catalogue *c = &store->catalogue;
@@ -103,7 +107,10 @@ static void add_owners(const struct backups_store *store, struct dc_buf *out)
     }
 }
 
-/* For the latest backup, so that users learn of it before they need a restore. */
+/*
+ * Warn about volumes of the latest backup whose backups have diverging histories, so that users
+ * find out before they need a restore.
+ */
 static void add_split_histories(const struct backups_store *store, struct dc_buf *out)
 {
     const struct dc_backup *latest = NULL;

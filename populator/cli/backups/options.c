@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/options.c - the tables of decant backups. */
+/* backups/options.c - the option tables of decant backups. */
 #include "cli/backups/options.h"
 
 #include <assert.h>
@@ -279,7 +279,7 @@ static struct dc_opt *add_recover_opts(struct dc_opt *o, struct backups_settings
 
 static const struct {
     const char *name, *summary;
-    const char *word, *help; /* behind URL */
+    const char *word, *help; /* The optional argument after the URL, and its help text. */
     struct dc_opt *(*add_opts)(struct dc_opt *o, struct backups_settings *s);
 } commands[BACKUPS_COMMANDS] = {
     [BACKUPS_LIST] = {"decant backups list",

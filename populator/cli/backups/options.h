@@ -1,30 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/options.h - decant backups: its commands, and their tables for parsing, --help and the manual. */
+/*
+ * backups/options.h - the subcommands of decant backups, and their option tables for parsing,
+ * --help and the manual.
+ */
 #pragma once
 #include "cli/options.h"
 #include "copy/options.h"
 
-/* Strings are borrowed from argv; NULL and 0: not given. */
+/*
+ * The parsed command line. Strings are borrowed from argv. NULL or 0 means that an option was
+ * not given.
+ */
 struct backups_settings {
     const char *url;
-    const char *name;           /* of a backup or a schedule */
-    struct copy_settings login; /* user, ca_file, insecure, key */
-    unsigned output;            /* enum cli_output */
-    bool oldest_versions;       /* all but prune */
+    const char *name;           /* Name of a backup or a schedule. */
+    struct copy_settings login; /* --user, --ca-file, --insecure and --key. */
+    unsigned output;            /* An enum cli_output. */
+    bool oldest_versions;       /* For all subcommands except `prune`. */
     const char *manifests_version;
-    bool salvage;                   /* files, extract, recover */
-    bool all;                       /* verify */
-    const char *volume, *file, *to; /* files, extract */
+    bool salvage;                   /* For the subcommands `files`, `extract` and `recover`. */
+    bool all;                       /* For the subcommand `verify`. */
+    const char *volume, *file, *to; /* For the subcommands `files` and `extract`. */
 
-    /* prune */
+    /* Options of `decant backups prune`. */
     uint64_t keep_last, keep_daily, keep_weekly, keep_monthly, keep_yearly;
     const char *time_zone;
     struct dc_opt_list owners, forgotten, forgotten_keys;
     bool dry_run;
 
-    struct cli_settings cluster; /* for a VolumeExport, and for recover */
+    /* Cluster options, for reading a VolumeExport and for `recover`. */
+    struct cli_settings cluster;
 
-    /* recover */
+    /* Options of `decant backups recover`. */
     struct dc_opt_list classes;
     const char *bucket_url, *secret, *ca_config_map, *key_secret;
     bool create_secrets, keep_existing, print;
@@ -41,14 +48,17 @@ enum {
     BACKUPS_COMMANDS
 };
 
-/* The tables, which point at one another and at the settings: they stay where they are. */
+/*
+ * The option tables. They point to each other and to the settings, so neither may be moved
+ * after initialisation.
+ */
 struct backups_tables {
     struct dc_opt opts[BACKUPS_COMMANDS][BACKUPS_OPTS_MAX];
     struct dc_word words[BACKUPS_COMMANDS][3];
     struct dc_program commands[BACKUPS_COMMANDS];
 };
 void backups_tables_init(struct backups_tables *t, struct backups_settings *s);
-/* What the manual says of these commands beside their options: static, ended by a NULL. */
+/* Return the extra manual sections for these commands, as a static, NULL-terminated array. */
 const struct dc_manual_section *backups_sections(void);
 
 enum copy_exit backups_list(const struct backups_settings *s);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/prune.c - decant backups prune: deletes what catalogue/outdated.h lets go. */
+/*
+ * backups/prune.c - decant backups prune: deletes the backups that the retention rules in
+ * catalogue/outdated.h do not keep.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -28,7 +31,10 @@ static bool has_owner(const struct prune *p, const char *owner)
     return false;
 }
 
-/* Two writers of one url must not push out each other's backups, so several owners are counted together only if that is asked for. */
+/*
+ * Select the backups to prune by their owner. Two writers that share a URL must not cause each
+ * other's backups to expire, so several owners are combined only with --owner.
+ */
 static int choose_owners(struct prune *p, struct dc_err *err)
 {
     struct backups_store *store = &p->store;
@@ -56,7 +62,10 @@ static int choose_owners(struct prune *p, struct dc_err *err)
     return 0;
 }
 
-/* Without the key of the latest backup, --key was forgotten or is the wrong file. */
+/*
+ * Use the time zone of the latest backup unless --time-zone is given. Fail if that backup
+ * cannot be decrypted, since --key is then missing or wrong.
+ */
 static int follow_latest(struct prune *p, struct dc_err *err)
 {
     const struct dc_backup *latest = NULL;
@@ -95,7 +104,7 @@ static int report_backup(void *arg, const struct dc_backup *b, const struct dc_r
         copy_line(stdout, "keep          %s: %s", b->name, reason);
     else if (s->output == CLI_OUTPUT_TEXT)
         copy_line(stdout, "%s  %s", s->dry_run ? "would delete" : "deleted     ", b->name);
-    (void)fflush(stdout); /* a failure is seen at the end */
+    (void)fflush(stdout); /* Write errors are checked before the command exits. */
     if (json_array_append_new(p->items, json_pack("{ss sb ss?}", "name", b->name, "kept",
                                                   reason != NULL, "reason", reason)) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "result");

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/recover.c - decant backups recover: choose a backup, rewrite its manifests, and create or print them. */
+/*
+ * backups/recover.c - decant backups recover: choose a backup, rewrite its manifests, and
+ * create or print them.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -19,7 +22,7 @@
 #include "kube/object.h"
 #include "kube/yaml_write.h"
 
-/* Where the backup names none. */
+/* Default names, used if the backup references no Secret or ConfigMap. */
 #define USUAL_SECRET "bucket-login"
 #define USUAL_CA     "bucket-ca"
 
@@ -30,9 +33,12 @@ struct recover {
     struct backups_objects objects;
 };
 
-/* --- Which backup --- */
+/* --- Choosing the backup --- */
 
-/* Less than was asked for is recovered only by name. */
+/*
+ * Fail because the backup is damaged or partial, and suggest the last complete one. An older or
+ * partial backup is recovered only if the user asks for it by name.
+ */
 static int refuse_backup(struct recover *r, struct dc_err *err)
 {
     const struct dc_backup *b = r->backup, *earlier;
@@ -56,7 +62,7 @@ static int refuse_backup(struct recover *r, struct dc_err *err)
         b->name, backups_join_names(b->missing, names, sizeof names), hint, good ? good : "");
 }
 
-/* The comments at the head of the manifests say what the backup lacks. */
+/* Print the comments at the top of the manifests, which list what the backup omits. */
 static void print_omissions(const char *text)
 {
     for (const char *at = text, *end; strncmp(at, "# ", 2) == 0 && (end = strchr(at, '\n'));
@@ -65,7 +71,10 @@ static void print_omissions(const char *text)
             copy_line(stderr, "decant backups recover: %.*s", (int)(end - at - 2), at + 2);
 }
 
-/* A namespace that is made again from git stores its empty volumes under the same names. */
+/*
+ * Fail if the backups of a volume have diverging histories. This happens when a namespace is
+ * recreated from git, and its empty volumes are backed up under the old names.
+ */
 static int check_descent(struct recover *r, struct dc_err *err)
 {
     char candidates[DC_CANDIDATES_SIZE];
@@ -133,7 +142,10 @@ static int choose_backup(struct recover *r, struct dc_err *err)
     return 0;
 }
 
-/* The claim stays, or a StatefulSet would make an empty one in its place. */
+/*
+ * Verify each volume, and remove the Imports of damaged ones. Keep their PVCs, or a StatefulSet
+ * would create empty replacements.
+ */
 static int drop_damaged(struct recover *r, struct dc_err *err)
 {
     json_t *documents = r->objects.documents, *volume;
@@ -160,7 +172,7 @@ static int drop_damaged(struct recover *r, struct dc_err *err)
     return 0;
 }
 
-/* --- What the Imports log in with --- */
+/* --- Credentials for the Imports --- */
 
 static bool put_base64(json_t *data, const char *key, const char *text)
 {
@@ -169,7 +181,13 @@ static bool put_base64(json_t *data, const char *key, const char *text)
     return !text || (encoded && dc_json_put(data, key, json_string(encoded)));
 }
 
-/* data: taken; NULL: it has to exist. It stands in for one of that name in the backup, whose keys may be the lost cluster's. */
+/*
+ * Add a Secret or ConfigMap that the Imports need. It replaces one of the same name in the
+ * backup, whose credentials may be those of the lost cluster.
+ *
+ * Takes ownership of `data`. If that is NULL, the data in the backup is used; without either,
+ * the object must already exist.
+ */
 static bool add_login(struct recover *r, const char *kind, const char *name, json_t *data)
 {
     json_t *documents = r->objects.documents;
@@ -189,7 +207,7 @@ static bool add_login(struct recover *r, const char *kind, const char *name, jso
                                            kind, "metadata", "name", name, "data", data)) == 0;
 }
 
-/* NULL: none. */
+/* The Secrets and the ConfigMap that the Imports reference. An unused name is NULL. */
 struct login_names {
     const char *secret, *key_secret, *ca_config_map;
 };
@@ -198,14 +216,15 @@ static bool add_logins(struct recover *r, const struct login_names *to)
 {
     const struct copy_source *own = &r->store.login;
     const bool creates = r->store.settings->create_secrets;
-    const char *token = own->token ? strchr(own->token, ' ') + 1 : NULL; /* a whole header */
+    /* own->token is a complete HTTP header, so skip its name. */
+    const char *token = own->token ? strchr(own->token, ' ') + 1 : NULL;
     dc_autojson json_t *keys = creates && own->user ? json_object() : NULL;
 
     if (keys && (!put_base64(keys, "accessKeyId", own->user) ||
                  !put_base64(keys, "secretKey", own->password) ||
                  !put_base64(keys, "sessionToken", token)))
         return false;
-    /* One Secret may have both. */
+    /* One Secret may hold both the credentials and the encryption key. */
     const bool is_shared =
         to->secret && to->key_secret && strcmp(to->secret, to->key_secret) == 0;
     dc_autojson json_t *key = creates && to->key_secret && !is_shared ? json_object() : NULL;
@@ -225,7 +244,10 @@ static bool add_logins(struct recover *r, const struct login_names *to)
                                              : NULL));
 }
 
-/* NULL: none. usual: for what is to be created; else NULL. */
+/*
+ * Return the first of the three names that is not NULL. Returns NULL if there is none, or if
+ * that name is empty.
+ */
 static const char *choose_name(const char *given, const char *stored, const char *usual)
 {
     const char *name = given ? given : stored ? stored : usual;
@@ -233,9 +255,12 @@ static const char *choose_name(const char *given, const char *stored, const char
     return name && name[0] ? name : NULL;
 }
 
-/* --- The objects --- */
+/* --- Rewriting and printing the manifests --- */
 
-/* The address in the manifests may be lost with the cluster, or be that of another copy. From malloc. */
+/*
+ * Return the bucket URL for the Imports, which the caller frees. The URL in the manifests is
+ * not used: its server may have been lost with the cluster, or hold another copy.
+ */
 static char *make_bucket_url(const struct backups_store *store)
 {
     const char *given = store->settings->bucket_url;
@@ -245,7 +270,8 @@ static char *make_bucket_url(const struct backups_store *store)
 
     while (end > 0 && url[end - 1] == '/')
         end--;
-    if (!given || store->single[0]) /* it ends with one name more */
+    /* Remove the last path component, which is an object or a single backup. */
+    if (!given || store->single[0])
         end = (size_t)((const char *)memrchr(url, '/', end) - url);
     return dc_asprintf("%.*s%s", (int)end, url, url + len);
 }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/recovery.c - the objects of a backup as another cluster needs them. Field names: deploy/crds. */
+/*
+ * backups/recovery.c - rewrites a backup's manifests for another cluster. The fields are
+ * defined in deploy/crds.
+ */
 #include "cli/backups/recovery.h"
 
 #include <string.h>
@@ -17,7 +20,7 @@ bool backups_is_claim(const json_t *document)
     return dc_json_text_is(document, "kind", "PersistentVolumeClaim");
 }
 
-/* --- Rewrite --- */
+/* --- Rewriting manifests --- */
 
 static bool set_note(json_t *document, const char *key, json_t *value)
 {
@@ -25,7 +28,11 @@ static bool set_note(json_t *document, const char *key, json_t *value)
                        key, value);
 }
 
-/* The Import gets a name of its own, since the source in the user's manifests may have its name. */
+/*
+ * Give the PVC its original dataSourceRef if that is one of Decant's kinds, and reference the
+ * recovery's Import in an annotation. That Import is renamed, because the original source may
+ * have the same name.
+ */
 static bool keep_source(const struct backups_recovery *r, json_t *claim, json_t *import)
 {
     dc_autojson json_t *original = dc_recovery_original(claim);
@@ -42,7 +49,7 @@ static bool keep_source(const struct backups_recovery *r, json_t *claim, json_t 
     char label[DC_LABEL_SIZE];
     json_t *name =
         json_sprintf("recovered-%.8s-%s", r->digest, dc_label_value(dc_name(claim), label));
-    (void)json_object_del(source, "namespace"); /* may be absent */
+    (void)json_object_del(source, "namespace");
     return dc_json_put(json_object_get(import, "metadata"), "name", name) &&
            set_note(claim, DC_NOTE_RECOVER_FROM, json_incref(name)) &&
            json_object_set(json_object_get(claim, "spec"), "dataSourceRef", source) == 0;
@@ -89,7 +96,10 @@ static bool is_same_folder(const char *one, const char *other)
            (!a.region[0] || !b.region[0] || strcmp(a.region, b.region) == 0);
 }
 
-/* The backups of the lost cluster become those of the new one only if somebody says so then. */
+/*
+ * Point a recovered VolumeExport at the bucket that was read. Remove spec.adoptFrom, so that
+ * the new cluster takes over old backups only if a user asks for that again.
+ */
 static bool rewrite_export(const struct backups_recovery *r, json_t *export)
 {
     json_t *destination = dc_json_at(export, "spec.destination");
@@ -99,10 +109,13 @@ static bool rewrite_export(const struct backups_recovery *r, json_t *export)
     const char *url = dc_json_text_or_empty(r->place.bucket, "url");
     const char *written = dc_json_text_or_empty(before, "url");
 
-    (void)json_object_del(json_object_get(export, "spec"), "adoptFrom"); /* may be absent */
+    (void)json_object_del(json_object_get(export, "spec"), "adoptFrom");
     if (!before)
         return true;
-    /* The url is immutable, so the user's manifest applies only if its spelling stays. */
+    /*
+     * The URL is immutable, so keep its exact spelling or the user's manifest could not be
+     * applied again.
+     */
     if (is_same_folder(written, url))
         url = written;
     else
@@ -127,8 +140,7 @@ bool backups_rewrite(const struct backups_recovery *r, const struct backups_mani
         if (!rewrite_volume(r, item))
             return false;
     json_array_foreach (m->documents, i, item) {
-        (void)json_object_del(json_object_get(item, "metadata"),
-                              "namespace"); /* may be absent */
+        (void)json_object_del(json_object_get(item, "metadata"), "namespace");
         if (!set_note(item, DC_NOTE_RECOVERED_FROM,
                       json_sprintf("%s/%.16s", r->place.backup, r->digest)) ||
             (dc_json_text_is(item, "kind", "VolumeExport") && !rewrite_export(r, item)))
@@ -137,9 +149,12 @@ bool backups_rewrite(const struct backups_recovery *r, const struct backups_mani
     return true;
 }
 
-/* --- Compare --- */
+/* --- Comparing manifests with existing objects --- */
 
-/* The API server adds defaults. The parser of YAML has bounded the depth. */
+/*
+ * Whether `is` contains everything in `wanted`. Extra fields are allowed, because the API
+ * server adds defaults. The YAML parser has limited the recursion depth.
+ */
 static bool has_all(const json_t *is, json_t *wanted)
 {
     const char *key;

@@ -1,25 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/recovery.h - the objects of a backup as another cluster needs them, and whether one that exists there is in the way. */
+/*
+ * backups/recovery.h - rewrites a backup's manifests for another cluster, and compares them
+ * with existing objects.
+ */
 #pragma once
 
 #include "base/text/json.h"
 #include "cli/backups/store.h"
 #include "recovery/volumes.h"
 
-/* All is borrowed. */
+/* Parameters of backups_rewrite(). All pointers are borrowed. */
 struct backups_recovery {
-    struct dc_recovery_place place; /* without a version */
-    const char *digest; /* of the manifests, which tells this backup from all others */
+    /* Location of the backup. Its `version` is filled in for each volume. */
+    struct dc_recovery_place place;
+    const char *digest; /* SHA-256 of the manifests, which identifies this backup. */
     const struct backups_store *store;
 };
 
-/* In place. False: out of memory. */
+/* Rewrite the manifests in place for the new cluster. Returns false if out of memory. */
 bool backups_rewrite(const struct backups_recovery *r, const struct backups_manifests *m);
 
 enum backups_existing {
-    BACKUPS_SAME,    /* an earlier run has created it, or it has all that the backup says */
-    BACKUPS_DIFFERS, /* it can be left as it is */
-    BACKUPS_OTHER_DATA, /* a claim or an Import: the workload would not get the data of the backup */
+    BACKUPS_SAME,    /* The object was created by an earlier run, or matches the backup. */
+    BACKUPS_DIFFERS, /* The object differs from the backup, but --keep-existing may keep it. */
+    /* A different PVC or Import exists, so the workload would not get the backup's data. */
+    BACKUPS_OTHER_DATA,
     BACKUPS_DELETING,
 };
 enum backups_existing backups_compare(const json_t *wanted, const json_t *existing);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/salvage.c - block -> its check -> decoder -> records of a tar. */
+/*
+ * backups/salvage.c - verifies and decompresses a damaged volume block by block, and returns
+ * its tar records.
+ */
 #include "cli/backups/salvage.h"
 
 #include <stdio.h>
@@ -12,12 +15,12 @@
 #define BLOCK_MAX    (512 * DC_MIB)
 #define TAR_MAGIC_AT 257
 
-/* --- Blocks --- */
+/* --- Reading and verifying blocks --- */
 
 struct reading {
     struct dc_call_range range;
-    struct dc_chain_parser parser; /* of the index */
-    struct dc_age_reader *reader;  /* of a block that is encrypted */
+    struct dc_chain_parser parser; /* Used when reading the index. */
+    struct dc_age_reader *reader;  /* Used when reading an encrypted block. */
     struct dc_buf *block;
 };
 
@@ -84,14 +87,16 @@ static int load_block(struct backups_salvage *s, const struct dc_chain_block *b,
     return is_sealed ? 0 : check_block(&s->block, b, err);
 }
 
-/* Leaves s->block empty behind the last one, and for one that is lost. */
+/*
+ * Load the next block into s->block. Leave that empty if the block is damaged or none is left.
+ */
 static int take_next_block(struct backups_salvage *s, struct dc_err *err)
 {
     s->used = s->block.len = 0;
     if (s->next == s->index.n_blocks || load_block(s, &s->index.blocks[s->next++], err) == 0)
         return 0;
     if (err->kind != DC_CORRUPT && err->kind != DC_NOT_FOUND && err->kind != DC_CHANGED &&
-        dc_err_http_status(err) != 416 /* the object is cut before it */)
+        dc_err_http_status(err) != 416 /* The object is truncated. */)
         return -1;
     dc_err_clear(err);
     s->block.len = 0;
@@ -119,12 +124,13 @@ static enum dc_pull pull_run(struct dc_stage *stage, struct dc_span *span, struc
 
 static void close_run(struct dc_stage *stage)
 {
-    (void)stage; /* it is part of the salvage */
+    /* The stage is embedded in struct backups_salvage, so there is nothing to free. */
+    (void)stage;
 }
 
-/* --- Runs --- */
+/* --- Runs of intact blocks --- */
 
-/* s->run stays closed if no block is left. */
+/* Start decompressing at the next intact block. s->run stays closed if there is none. */
 static int begin_run(struct backups_salvage *s, struct dc_err *err)
 {
     static const struct dc_stage_ops ops = {
@@ -144,7 +150,10 @@ static int begin_run(struct backups_salvage *s, struct dc_err *err)
     return backups_volume_unpack(&s->run, err);
 }
 
-/* One record at a time, so that the reader of a tar takes none that lies behind its end. */
+/*
+ * Return one tar record at a time, so that the tar reader consumes nothing beyond the end of an
+ * archive.
+ */
 int backups_salvage_read(void *arg, const char **ret, size_t *ret_len, struct dc_err *err)
 {
     struct backups_salvage *s = arg;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/store.c - what all commands of decant backups begin and end with: the bucket, its catalogue, and which backup is meant. */
+/*
+ * backups/store.c - shared by all subcommands of decant backups: opens the bucket, lists its
+ * backups and selects one.
+ */
 #include "cli/backups/store.h"
 
 #include <stdio.h>
@@ -21,10 +24,12 @@
 #include "recovery/volumes.h"
 #include "store/directory/directory.h"
 
-/* A person waits: about four seconds for a server that refuses connections. */
+/*
+ * The user is waiting, so give up after about four seconds if the server refuses connections.
+ */
 #define MAX_TRIES 4
 
-/* --- Names --- */
+/* --- Names and URLs --- */
 
 const char *backups_join_names(const json_t *names, char *ret, size_t size)
 {
@@ -56,7 +61,7 @@ bool backups_is_import(const json_t *document)
            dc_json_text_is(document, "apiVersion", r->api_version);
 }
 
-/* --- The bucket --- */
+/* --- Opening the bucket --- */
 
 static void on_stop(void *arg)
 {
@@ -72,7 +77,10 @@ static bool is_stopped(void *arg)
     return store->interrupted;
 }
 
-/* A share that is not mounted must not look like one without backups. */
+/*
+ * Use a local directory as the store. It must exist, so that an unmounted share is not mistaken
+ * for one without backups.
+ */
 static int take_directory(struct backups_store *store, const struct copy_settings *as_source,
                           struct dc_err *err)
 {
@@ -92,7 +100,10 @@ static int take_directory(struct backups_store *store, const struct copy_setting
                    "the address of a web server that serves it, or of a bucket with a copy");
 }
 
-/* s3:// is at the endpoint of the AWS settings; a url with a server is as in a VolumeExport. */
+/*
+ * Resolve the URL argument. s3:// uses the endpoint from the local AWS settings. A URL with a
+ * host means the same as in a VolumeExport.
+ */
 static int take_url(struct backups_store *store, struct dc_err *err)
 {
     struct copy_settings as_source = store->settings->login;
@@ -119,7 +130,10 @@ static int take_url(struct backups_store *store, struct dc_err *err)
     return has_server ? copy_object_login(&as_source, &store->login, err) : 0;
 }
 
-/* The scheme alone does not tell: s3://HOST:PORT/BUCKET specifies another server. */
+/*
+ * Whether the URL refers to Amazon S3. The scheme is not enough, because s3://HOST:PORT/BUCKET
+ * specifies another server.
+ */
 static bool is_at_amazon(const char *url)
 {
     DC_AUTO(dc_object_url_done) struct dc_object_url parsed = {0};
@@ -139,7 +153,10 @@ static int take_export_credentials(struct backups_store *store, struct dc_err *e
         to->spec.ca_pem = to->ca_pem = dc_steal(c->ca_pem);
     if (c->key)
         to->spec.key = to->key = dc_steal(c->key);
-    /* Whoever may edit the export chooses its server, so local credentials go only to Amazon. */
+    /*
+     * Anyone who can edit the VolumeExport chooses its server, so send the local AWS
+     * credentials only to Amazon.
+     */
     if (!c->user && is_at_amazon(store->url))
         return copy_object_login(&store->settings->login, to, err);
     if (!c->user) {
@@ -201,7 +218,10 @@ static int list_url(struct backups_store *store, const char *only, struct dc_err
     return 0;
 }
 
-/* A single export has the folder of its backup as url. What that builds on is beside it. */
+/*
+ * The URL points into a single backup, as that of an unscheduled export does. List the parent
+ * prefix, which holds the backups that it depends on.
+ */
 static int list_parent(struct backups_store *store, struct dc_err *err)
 {
     dc_autofree char *key = strdup(store->objects->path + store->objects->top);
@@ -223,7 +243,7 @@ static int list_parent(struct backups_store *store, struct dc_err *err)
         return 0;
     if (err->kind != DC_DENIED || strcmp(store->command, "prune") == 0)
         return -1;
-    dc_err_clear(err); /* the login may be for that folder alone */
+    dc_err_clear(err); /* The credentials may be limited to this backup's prefix. */
     return list_url(store, store->single, err);
 }
 
@@ -275,7 +295,7 @@ enum copy_exit backups_end(struct backups_store *store, const struct dc_err *err
     return code != COPY_EXIT_OK || copy_flush_stdout() ? code : COPY_EXIT_INTERNAL;
 }
 
-/* --- Which backup --- */
+/* --- Selecting a backup --- */
 
 bool backups_is_meant(const struct backups_store *store, const struct dc_backup *b)
 {
@@ -352,7 +372,10 @@ static struct dc_backup *find_latest(const struct backups_store *store)
     return NULL;
 }
 
-/* Only their marks, or else what they build on, tell the order in a copied bucket. */
+/*
+ * Read enough metadata to sort the matching backups. In a copied bucket, only their marker
+ * objects, or else their dependencies, show the order.
+ */
 static int sort_meant(struct backups_store *store, const struct dc_backup *any,
                       struct dc_err *err)
 {
@@ -386,9 +409,12 @@ int backups_choose(struct backups_store *store, struct dc_backup **ret, struct d
                                                              : -1;
 }
 
-/* --- Its manifests --- */
+/* --- Reading a backup's manifests --- */
 
-/* A copy of the bucket lacks the versions that locked manifests name, so they count on request. */
+/*
+ * The manifests of a locked backup record object versions. A copy of the bucket lacks those
+ * versions, so use them only with --oldest-versions.
+ */
 const char *backups_version(const struct backups_store *store, const json_t *volume)
 {
     const char *named = dc_json_text_or_empty(volume, "version");
@@ -398,7 +424,10 @@ const char *backups_version(const struct backups_store *store, const json_t *vol
     return named[0] ? named : "?" DC_VERSION_OLDEST;
 }
 
-/* As manifests would describe it, but without a checksum. Without a marker, it may contain files. */
+/*
+ * Append an entry for a volume stored by `decant push`, which has neither manifests nor a
+ * checksum. Assume that it contains files unless its marker object says that it is a disk.
+ */
 static int add_pushed_volume(const struct backups_store *store, const struct dc_backup *b,
                              const char *name, json_t *volumes, struct dc_err *err)
 {

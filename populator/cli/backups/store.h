@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/store.h - what all commands of decant backups begin and end with: the bucket, its catalogue, and which backup is meant. */
+/*
+ * backups/store.h - shared by all subcommands of decant backups: opens the bucket, lists its
+ * backups and selects one.
+ */
 #pragma once
 #include "catalogue/catalogue.h"
 #include "cli/backups/options.h"
@@ -12,56 +15,81 @@ struct backups_store {
     /* For a VolumeExport, `settings` points to this copy, which has its URL and schedule. */
     struct backups_settings resolved;
     struct backups_export export;
-    const char *command; /* "verify" */
+    const char *command; /* Name of the subcommand, such as "verify". */
     struct copy_source login;
-    char *url; /* of a source: an object beside the backups' folders */
-    char single
-        [DC_OWNER_TEXT]; /* URL is the folder of this backup; "": it has the folders of all */
+    char *url; /* Source URL of an object directly under the prefix that holds the backups. */
+    /* Name of the backup if the user's URL points to a single one, or else "". */
+    char single[DC_OWNER_TEXT];
     struct dc_loop *loop;
     struct copy_stop *stop;
     bool interrupted;
     struct dc_store *objects;
     struct dc_catalogue catalogue;
-    enum copy_exit code; /* of a failure whose kind does not tell; OK: it does */
+    /* Exit code of a failure, or COPY_EXIT_OK to derive it from the error. */
+    enum copy_exit code;
 };
 
-/* Lists the bucket. *ret stays where it is, and ends in backups_end() whatever comes of it. */
+/*
+ * Open and list the bucket. *ret must not be moved, and needs backups_end() even after a
+ * failure.
+ */
 int backups_open(const struct backups_settings *s, const char *command,
                  struct backups_store *ret, struct dc_err *err);
-/* No more requests, so that another session can take the signals. The catalogue and the login stay. */
+/*
+ * Close the connection and stop handling signals, so that a cluster session can handle them.
+ * The catalogue and credentials stay valid.
+ */
 void backups_disconnect(struct backups_store *store);
-/* Tells of the failure, if there is one, and frees all. */
+/* Print the error, if any, and free the store. Returns the exit code. */
 enum copy_exit backups_end(struct backups_store *store, const struct dc_err *err);
-/* dc_fail() with which the command exits as COPY_EXIT_name. */
+/* Like dc_fail(), but also sets the exit code to COPY_EXIT_<name>. */
 #define backups_fail(store, name, err, ...) \
     ((store)->code = COPY_EXIT_##name, dc_fail(err, DC_PRECONDITION, 0, __VA_ARGS__))
 
-/* Whether URL and the word behind it, a backup's or a schedule's name, admit this backup. */
+/*
+ * Whether the backup matches the URL and the optional backup or schedule name on the command
+ * line.
+ */
 bool backups_is_meant(const struct backups_store *store, const struct dc_backup *b);
-/* Whether they admit it by its own name. */
+/* Whether the user selected this backup explicitly, by its URL or its name. */
 bool backups_is_named(const struct backups_store *store, const struct dc_backup *b);
-/* Always -1: the bucket says that nothing is what is meant. */
+/* Set an error that explains why no backup matches the command line. Returns -1. */
 int backups_fail_none(struct backups_store *store, struct dc_err *err);
-/* Fails if the finished backups that are meant are of several schedules. */
+/* Fail if the finished backups that match the command line belong to several schedules. */
 int backups_check_one_schedule(struct backups_store *store, struct dc_err *err);
-/* The named backup, or the latest one that is finished, whatever its state: an earlier one is never taken unasked. It is read. */
+/*
+ * Select the backup given by name, or else the latest finished one, and read its metadata.
+ * Never falls back to an earlier backup, even if the latest is damaged.
+ */
 int backups_choose(struct backups_store *store, struct dc_backup **ret, struct dc_err *err);
-/* The manifests of a backup. A zeroed one is empty; a pushed backup has only volumes. */
+/*
+ * The manifests of a backup. A zeroed struct is valid and empty. For a backup from `decant
+ * push`, only `volumes` is set.
+ */
 struct backups_manifests {
     char *text;
-    json_t *documents; /* each with apiVersion, kind and name */
-    json_t *volumes;   /* of those: recovery/volumes.h */
+    json_t *documents; /* The parsed manifests, each with an apiVersion, a kind and a name. */
+    json_t *volumes;   /* The volumes that the manifests describe; see recovery/volumes.h. */
 };
 
-/* DC_CORRUPT. *ret is to be ended whatever comes of it. */
+/*
+ * Read and parse a backup's manifests. Fails with DC_CORRUPT if they are damaged. *ret needs
+ * backups_manifests_done() even after a failure.
+ */
 int backups_manifests_read(struct backups_store *store, struct dc_backup *b,
                            struct backups_manifests *ret, struct dc_err *err);
 void backups_manifests_done(struct backups_manifests *m);
 
 bool backups_is_import(const json_t *document);
-/* The query with which the object of one of the volumes is read, or "". */
+/*
+ * Return the URL query that selects the version of the volume's object, or "" for the current
+ * version.
+ */
 const char *backups_version(const struct backups_store *store, const json_t *volume);
-/* "a, b"; answers ret. */
+/* Join an array of strings with ", " into `ret`, and return `ret`. */
 const char *backups_join_names(const json_t *names, char *ret, size_t size);
-/* A url of a folder, as people or sources have it, with more behind its path. From malloc; NULL: out of memory. */
+/*
+ * Append the path component `more` to a URL, keeping its fragment. The caller frees the result.
+ * Returns NULL if out of memory.
+ */
 char *backups_join_url(const char *url, const char *more);

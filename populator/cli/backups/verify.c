@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/verify.c - decant backups verify: read all that a recovery would read. */
+/*
+ * backups/verify.c - decant backups verify: reads and checks everything that a recovery would
+ * read.
+ */
 #include <stdio.h>
 
 #include "base/num.h"
@@ -13,7 +16,7 @@ struct verification {
     unsigned complete, damaged;
 };
 
-/* *bytes: grows by what was read. */
+/* Verify all volumes of a backup, and add the number of bytes read to *bytes. */
 static int read_volumes(struct backups_store *store, struct dc_backup *b, uint64_t *bytes,
                         struct dc_err *err)
 {
@@ -44,10 +47,14 @@ static void print_verdict(const struct dc_backup *b, uint64_t bytes,
     else
         copy_line(stdout, "%s is intact: %s read and compared", b->name,
                   dc_size_text(bytes, size));
-    (void)fflush(stdout); /* the next may take hours; a failure is seen at the end */
+    /* The next backup may take hours. Write errors are checked before the command exits. */
+    (void)fflush(stdout);
 }
 
-/* -1: it cannot be told whether the backup is good. */
+/*
+ * Verify one backup and record the result. Damage is a result, not an error: -1 means that the
+ * check could not be completed.
+ */
 static int verify_backup(struct verification *v, struct dc_backup *b, struct dc_err *err)
 {
     struct dc_err damage = {0};
@@ -76,7 +83,10 @@ static int verify_backup(struct verification *v, struct dc_backup *b, struct dc_
     return 0;
 }
 
-/* One that is archived, or has another key, is the failure only after the others are read. */
+/*
+ * Verify all matching backups. If one is archived or needs another key, verify the others
+ * before returning that error.
+ */
 static int verify_all(struct verification *v, struct dc_err *err)
 {
     for (size_t i = v->store.catalogue.n; i-- > 0;) {
@@ -125,7 +135,7 @@ enum copy_exit backups_verify(const struct backups_settings *s)
 
     if (backups_open(s, "verify", &v.store, &err) == 0)
         (void)verify_wanted(&v, &err);
-    if (v.damaged > 0) /* whatever came after it */
+    if (v.damaged > 0) /* Damage determines the exit code, even if another error followed. */
         v.store.code = COPY_EXIT_IMAGE;
     const enum copy_exit code = backups_end(&v.store, &err);
     if (s->output != CLI_OUTPUT_JSON || code == COPY_EXIT_USAGE ||

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/volume.c - one volume of a backup: source -> digest [-> peek -> decode]. */
+/*
+ * backups/volume.c - the pipeline that reads one volume of a backup: download, hash, and
+ * optionally decompress.
+ */
 #include "cli/backups/volume.h"
 
 #include <string.h>
@@ -17,7 +20,7 @@
 
 static void ignore_wake(void *arg)
 {
-    (void)arg; /* the loop has turned, and the next pull follows */
+    (void)arg; /* The reader polls again after every event loop iteration. */
 }
 
 int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
@@ -67,12 +70,13 @@ void backups_volume_close(struct backups_volume *v)
     *v = (struct backups_volume){0};
 }
 
-/* After an answer without bytes. 0: ask again. */
+/* Handle a pull that returned no data. Returns 0 if the caller should pull again. */
 static int await_bytes(const struct backups_volume *v, enum dc_pull got, struct dc_err *err)
 {
     if (got == DC_PULL_WAIT)
         return dc_store_step(v->store->objects, true, err);
-    if (err->kind == DC_NOT_FOUND) /* the bucket was listed, so it is the object */
+    /* The bucket could be listed, so an object of the backup is missing. */
+    if (err->kind == DC_NOT_FOUND)
         err->kind = DC_CORRUPT;
     return -1;
 }

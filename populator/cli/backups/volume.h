@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/volume.h - read one volume of a backup as its Import would, and compare its checksums. Blocks. */
+/*
+ * backups/volume.h - reads one volume of a backup as an Import would, and verifies its
+ * checksums. All calls block.
+ */
 #pragma once
 #include "base/crypto/digest.h"
 #include "cli/backups/store.h"
@@ -8,29 +11,37 @@
 struct backups_volume {
     struct backups_store *store;
     struct dc_stage *top;
-    struct dc_stage *
-        digest; /* of the bytes as they are stored; NULL: they are encrypted, and the source compares them */
+    /*
+     * Hashes the stored bytes. NULL for encrypted and pushed backups, which the source stage
+     * verifies itself.
+     */
+    struct dc_stage *digest;
 
     char checksum[DC_DIGEST_TEXT];
     char *buffer;
     bool ended;
-    uint64_t bytes; /* handed out */
+    uint64_t bytes; /* Bytes returned to the caller so far. */
 };
 
-/* volume: of the backup's manifests. *ret is closed whatever comes of it. */
+/*
+ * Open `volume`, an entry of backups_manifests.volumes. *ret must be closed even after a
+ * failure.
+ */
 int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
                         const json_t *volume, struct backups_volume *ret, struct dc_err *err);
-void backups_volume_close(struct backups_volume *v); /* a zeroed one is allowed */
+/* Close the volume. `v` may be zeroed. */
+void backups_volume_close(struct backups_volume *v);
 
-/* Before the first read: further reads have the disk or the tar. */
+/* Make reads return the decompressed disk image or tar archive. Call before the first read. */
 int backups_volume_unpack(struct backups_volume *v, struct dc_err *err);
 /*
- * As struct unpack_input has it; arg: a struct backups_volume. No end is reported before the checksum is compared.
- * DC_CORRUPT: an object is damaged or missing.
+ * Read callback for struct unpack_input; `arg` is a struct backups_volume. Verifies the
+ * checksum before it reports the end of the data. Fails with DC_CORRUPT if an object is damaged
+ * or missing.
  */
 int backups_volume_read(void *arg, const char **ret, size_t *ret_len, struct dc_err *err);
 int backups_volume_read_rest(struct backups_volume *v, struct dc_err *err);
 
-/* Opens, reads and closes it. *bytes grows by what was read. */
+/* Read the whole volume to verify it, and add the number of bytes read to *bytes. */
 int backups_volume_verify(struct backups_store *store, const struct dc_backup *b,
                           const json_t *volume, uint64_t *bytes, struct dc_err *err);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/volume_export.c - reads the bucket's URL, credentials, CA and key from a VolumeExport. */
+/*
+ * backups/volume_export.c - reads the bucket's URL, credentials, CA and key from a
+ * VolumeExport.
+ */
 #include "cli/backups/volume_export.h"
 
 #include "base/err.h"
@@ -13,7 +16,10 @@ const char *backups_export_name(const char *argument)
     return dc_kube_is_name(name) ? name : NULL;
 }
 
-/* The option that can replace the object, or NULL if the user has set it. */
+/*
+ * Return the option that can replace this Secret or ConfigMap, or NULL if the user has already
+ * set it.
+ */
 static const char *find_unset_option(const struct copy_settings *o, const struct dc_need *need)
 {
     if (need->kind == DC_NEEDS_CA)

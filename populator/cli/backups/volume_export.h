@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* backups/volume_export.h - reads the bucket's URL, credentials, CA and key from a VolumeExport. */
+/*
+ * backups/volume_export.h - reads the bucket's URL, credentials, CA and key from a
+ * VolumeExport.
+ */
 #pragma once
 #include "agents/credentials.h"
 #include "cli/backups/options.h"
@@ -7,8 +10,9 @@
 struct backups_export {
     json_t *object;
     const char *url;
-    const char *schedule;              /* NULL for an export of a single snapshot */
-    struct dc_credentials credentials; /* except for those that an option overrides */
+    const char *schedule; /* Name of the schedule, or NULL if a single snapshot is exported. */
+    /* Omits any credentials that a command-line option overrides. */
+    struct dc_credentials credentials;
 };
 
 /* The name in "volumeexport/NAME" or "NAME", or NULL if the argument is something else. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/proof/checks.c - what is tried with a class, in the order of the report. */
+/* cli/proof/checks.c - the checks of a StorageClass test, in the order of the report. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -28,7 +28,7 @@ static int require_csi(const struct proof *p, struct dc_err *err)
                : dc_fail(err, DC_UNSUPPORTED, 0, "the class has no CSI driver");
 }
 
-/* --- Plain claims --- */
+/* --- PVCs without a data source --- */
 
 static int try_plain(struct proof *p, const char *role, bool block, const char *task,
                      struct dc_err *err)
@@ -51,7 +51,10 @@ static int compare_two_volumes(struct proof *p, struct dc_err *err)
     return -1;
 }
 
-/* In an existing namespace, that directory can contain the files of users. */
+/*
+ * Restrict the test to one volume, because all volumes of a namespace share a directory. Refuse
+ * an existing namespace, whose directory may contain users' files.
+ */
 static int limit_to_one_volume(struct proof *p, struct dc_err *err)
 {
     if (p->settings->proof_ns)
@@ -135,7 +138,7 @@ static int check_zeros(struct proof *p, struct dc_err *err)
     return dc_wrap(err, "a new device has to be zeroed when it is populated");
 }
 
-/* --- Fills --- */
+/* --- Populating and exporting PVCs --- */
 
 static int look_at_fill(struct proof *p, const char *role, struct dc_err *err)
 {
@@ -197,7 +200,10 @@ static int check_upload(struct proof *p, struct dc_err *err)
                        : -1;
 }
 
-/* The mode is a matter of the class, which only administrators can create (I11). */
+/*
+ * Create a copy of the StorageClass that selects direct or worker mode. The mode is set per
+ * StorageClass, so that only administrators can choose it.
+ */
 static int copy_class(struct proof *p, const char *role, const char *mode, struct dc_err *err)
 {
     dc_autojson json_t *copy = json_deep_copy(p->class), *notes = json_object();
@@ -240,7 +246,7 @@ static int require_agent(struct proof *p, struct dc_err *err)
                                          .label_selector = "app.kubernetes.io/name=decant-node",
                                          .metadata_only = true};
     dc_autojson json_t *agents = NULL, *driver = NULL;
-    struct dc_err ignored = {0}; /* a driver need not have a CSIDriver */
+    struct dc_err ignored = {0}; /* Not every driver has a CSIDriver object. */
 
     if (proof_get(p, DC_KUBE_CSIDRIVER, NULL, dc_json_str(p->class, "provisioner"), &driver,
                   &ignored) == 0 &&
@@ -356,7 +362,10 @@ static int check_export(struct proof *p, struct dc_err *err)
     return pass_with(p, "the download is correct, and the PVC's pod starts afterwards");
 }
 
-/* After a witness has looked at a copy of the tree. */
+/*
+ * Fail if a copy of the test files lacks other metadata than the original did. Call after a
+ * test pod has checked the copy.
+ */
 static int compare_metadata(struct proof *p, struct dc_err *err)
 {
     if (strcmp(p->note, p->lacking) != 0)
@@ -408,7 +417,10 @@ static int check_clone(struct proof *p, struct dc_err *err)
                : -1;
 }
 
-/* The sidecars report their own conflicts as errors too; these answers are the driver's. */
+/*
+ * Poll a VolumeSnapshot. Only a refusal by the driver counts as failure, because the CSI
+ * sidecars also report their own update conflicts as errors.
+ */
 static int look_at_snapshot(struct proof *p, const char *role, struct dc_err *err)
 {
     dc_autojson json_t *snapshot = NULL;
@@ -418,7 +430,7 @@ static int look_at_snapshot(struct proof *p, const char *role, struct dc_err *er
         return 0;
     const char *error = dc_json_text_or_empty(snapshot, "status.error.message");
 
-    /* Not our text: the sidecar's, with the status of gRPC in it. */
+    /* Not our text: the CSI sidecar's message, which includes the gRPC status. */
     const char *status = strstr(error, "code = ");
 
     p->is_at_snapshot_limit = dc_is_snapshot_limit_error(error);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/proof/host_directory.c - checks the permission that deploy/rbac/admission.yaml requires. */
+/*
+ * cli/proof/host_directory.c - checks that Decant may read a volume's host directory, as
+ * deploy/rbac/admission.yaml requires.
+ */
 #include <stdio.h>
 #include <string.h>
 

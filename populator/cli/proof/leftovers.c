@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/proof/leftovers.c - deletes what a proof has made, and looks for what stays. */
+/*
+ * cli/proof/leftovers.c - deletes the objects of a StorageClass test, and checks for leftovers.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -28,10 +30,14 @@ static bool has_name(const struct proof *p, const char *role, const char *name)
     return name && strncmp(name, prefix, strlen(prefix)) == 0;
 }
 
-/* Where each kind names the claim or snapshot that it is for, and whether it outlasts that. */
+/* The kinds of objects that a test could leave behind. */
 static const struct trace {
     enum dc_kube_kind kind;
-    const char *owner, *policy; /* NULL: by our label; it never does */
+    /*
+     * JSON paths of the owning PVC's or snapshot's name (NULL to use Decant's label), and of
+     * the deletion policy (NULL if there is none).
+     */
+    const char *owner, *policy;
 } traces[] = {
     {DC_KUBE_PVC, NULL, NULL},
     {DC_KUBE_POD, NULL, NULL},
@@ -39,7 +45,10 @@ static const struct trace {
     {DC_KUBE_SNAPSHOTCONTENT, "spec.volumeSnapshotRef.name", "spec.deletionPolicy"},
 };
 
-/* False: one is left that should go, as *err says. The names of retained ones go to p->kept. */
+/*
+ * Return false and set `err` if an object of this kind should have been deleted but still
+ * exists. Objects with the policy Retain are added to p->kept.
+ */
 static bool is_gone(struct proof *p, const struct trace *t, const char *role,
                     struct dc_err *err)
 {
@@ -70,7 +79,8 @@ static bool is_gone(struct proof *p, const struct trace *t, const char *role,
 }
 
 /*
- * A provisioner deletes no volume that is attached, so attachments need no look of their own.
+ * VolumeAttachments need no separate check, because a provisioner never deletes an attached
+ * volume.
  */
 static int look_for_leftovers(struct proof *p, const char *role, struct dc_err *err)
 {
@@ -90,7 +100,10 @@ int proof_discard_claim(struct proof *p, const char *role, struct dc_err *err)
     return proof_await(p, look_for_leftovers, role, err);
 }
 
-/* To delete a volume that shares its directory would be to delete the files of all (I18). */
+/*
+ * Set the reclaim policy of the test's PVs to Retain. They may share a directory with other
+ * volumes, whose files would be deleted with them.
+ */
 static int retain_volumes(struct proof *p, struct dc_err *err)
 {
     const struct dc_kube_request list = {.ref.kind = DC_KUBE_PV};
@@ -129,7 +142,10 @@ static int delete_created(struct proof *p, bool namespaced, struct dc_err *err)
     return 0;
 }
 
-/* Classes and the namespace go last, as provisioners read their Secrets to delete a volume. */
+/*
+ * Delete the StorageClasses and the namespace last, because provisioners need their Secrets to
+ * delete a volume.
+ */
 int proof_clean_up(struct proof *p, struct dc_err *err)
 {
     struct dc_err later = {0};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/proof/objects.c - creates the objects of a proof, and waits for them. */
+/* cli/proof/objects.c - creates the objects of a StorageClass test, and waits for them. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -46,7 +46,10 @@ int proof_create(struct proof *p, enum dc_kube_kind kind, const char *role, json
         .verb = DC_KUBE_CREATE, .ref = {kind, ns, NULL, NULL}, .body = object};
     dc_autojson json_t *stored = NULL;
 
-    /* It is noted first, since a request without an answer may have created it. */
+    /*
+     * Record the object for cleanup first, since it may be created even if the response is
+     * lost.
+     */
     if (json_array_append_new(p->created, json_pack("[iO]", (int)kind, object)) != 0)
         return dc_fail(err, DC_NO_MEMORY, 0, "%s", name);
     return cli_ask_one(p->session, &request, &stored, err) == DC_KUBE_DONE ? 0 : -1;
@@ -114,7 +117,10 @@ int proof_await(struct proof *p, proof_look_fn *look, const char *role, struct d
         *err = missing;
         return -1;
     }
-    /* A pod without a volume only says that it cannot be scheduled. */
+    /*
+     * Prefer the PVC's provisioning error. The pod would only report that it cannot be
+     * scheduled.
+     */
     if (!proof_find_event(p, role, "ProvisioningFailed", &missing))
         (void)proof_find_event(p, role, NULL, &missing);
     return dc_fail(err, DC_TIMEOUT, 0, "after %" PRIu64 " s: %s", p->settings->patience_s,

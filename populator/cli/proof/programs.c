@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/proof/programs.c - runs the witness in a pod, and our own commands on this machine. */
+/*
+ * cli/proof/programs.c - runs the test pods that write and verify volumes, and runs decant
+ * upload and download locally.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -26,7 +29,7 @@
 
 enum { ROOT = 0, ORDINARY_USER = 1000 };
 
-/* --- The witness --- */
+/* --- Test pods --- */
 
 static json_t *make_container(const struct proof *p, const char *task, bool block)
 {
@@ -45,8 +48,9 @@ static json_t *make_container(const struct proof *p, const char *task, bool bloc
 }
 
 /*
- * A filled volume is best read where no cache of the writer answers. Plain volumes stay on one
- * node, since only there can they share a directory or blocks.
+ * Return the test pod's preferred node affinity. Read a populated volume on another node than
+ * the one that wrote it, to bypass its cache. Keep other volumes on one node, since only there
+ * could they share a directory or blocks.
  */
 static json_t *make_preference(struct proof *p, const char *claim)
 {
@@ -62,7 +66,10 @@ static json_t *make_preference(struct proof *p, const char *claim)
                      node);
 }
 
-/* The scheduler does not know where a driver runs. NULL: on every node, or on none. */
+/*
+ * Return a node affinity for the nodes that run the CSI driver, which the scheduler does not
+ * consider. Returns NULL if all nodes or none run it.
+ */
 static json_t *make_requirement(struct proof *p)
 {
     const struct dc_kube_request list = {.ref.kind = DC_KUBE_CSINODE};
@@ -117,10 +124,13 @@ static json_t *make_pod(struct proof *p, const json_t *claim, const char *task, 
         "name", "volume", "persistentVolumeClaim", "claimName", dc_name(claim));
 }
 
-/* CSI has no way to ask a driver for its volume modes, so its refusal is all there is. */
+/*
+ * Whether an event says that Block volumes are unsupported. CSI has no call that lists a
+ * driver's volume modes.
+ */
 static bool refuses_block(const char *event)
 {
-    /* Not our text: a provisioner's. */
+    /* Not our text: the message comes from a provisioner. */
     return strcasestr(event, "block") &&
            (strcasestr(event, "support") || strstr(event, "InvalidArgument"));
 }
@@ -177,7 +187,10 @@ static int remove_pod(struct proof *p, const char *role, struct dc_err *err)
     return cli_ask_one(p->session, &request, &pod, err) == DC_KUBE_NOT_FOUND;
 }
 
-/* The pod has the name of its claim, so the events of both are found together. */
+/*
+ * Run a test pod, and delete it afterwards. It has the same name as its PVC, so one query finds
+ * the events of both.
+ */
 static int run_witness(struct proof *p, const char *role, const char *task, int user,
                        struct dc_err *err)
 {
@@ -247,7 +260,7 @@ static int start_command(const struct proof *p, struct command *c, int output, p
     return rc == 0 ? 0 : dc_fail(err, DC_INTERNAL, rc, "start decant %s", c->word[1]);
 }
 
-/* The last line that the command has printed says why it has failed. */
+/* Turn the last line of a failed command's output into an error. */
 static int explain_exit(int status, int output, struct dc_err *err)
 {
     char text[1024] = "";

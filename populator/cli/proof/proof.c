@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/proof/proof.c - prepares a proof, runs its checks, and cleans up whatever happens. */
+/* cli/proof/proof.c - prepares a StorageClass test, runs its checks, and always cleans up. */
 #include "cli/proof/proof.h"
 
 #include <errno.h>
@@ -26,7 +26,10 @@ static int read_class(struct proof *p, struct dc_err *err)
     return proof_get(p, DC_KUBE_STORAGECLASS, NULL, name, &p->class, err);
 }
 
-/* Kubernetes would bind a plain claim to such a volume, whoever has data on it. */
+/*
+ * Fail if the StorageClass has an Available PV. Kubernetes could bind a test PVC to it, and its
+ * data would be overwritten.
+ */
 static int refuse_available(struct proof *p, struct dc_err *err)
 {
     const struct dc_kube_request list = {.ref.kind = DC_KUBE_PV};
@@ -46,7 +49,7 @@ static int refuse_available(struct proof *p, struct dc_err *err)
     return 0;
 }
 
-/* No pod can be created before the cluster has added this account to a new namespace. */
+/* Pods cannot be created in a new namespace until its default ServiceAccount exists. */
 static int look_for_account(struct proof *p, const char *role, struct dc_err *err)
 {
     dc_autojson json_t *account = NULL;

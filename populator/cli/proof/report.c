@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/proof/report.c - the table, which grows while the proof runs, or one JSON object. */
+/*
+ * cli/proof/report.c - prints the results of a StorageClass test, row by row as a table or at
+ * the end as JSON.
+ */
 #include <stdio.h>
 
 #include "base/text/json.h"
@@ -52,7 +55,7 @@ void proof_advise(struct proof *p, const char *annotation, const char *value,
                                                          "value", value, "reason", reason));
 }
 
-/* People publish reports, so the values of the class's parameters are left out. */
+/* Users publish these reports, so omit the values of the StorageClass's parameters. */
 static void add_json(struct proof *p, struct dc_buf *page)
 {
     dc_autojson json_t *node = NULL;

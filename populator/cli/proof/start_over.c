@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/proof/start_over.c - provokes a second attempt to populate a PVC, and compares the PVs. */
+/*
+ * cli/proof/start_over.c - provokes a second attempt to populate a PVC, and compares the PVs.
+ */
 #include <string.h>
 
 #include "base/text/json.h"

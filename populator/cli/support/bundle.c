@@ -2,8 +2,8 @@
 /*
  * cli/support/bundle.c - collects versions, objects, events and logs.
  *
- * It never requests a Secret or a ConfigMap. Everything reaches the archive through add_json() or
- * add_text(), which redact it.
+ * It never requests a Secret or a ConfigMap. Everything reaches the archive through add_json()
+ * or add_text(), which redact it.
  */
 #include "cli/support/bundle.h"
 
@@ -44,7 +44,9 @@ static bool is_collected(const struct bundle *b, const json_t *object, const cha
     return json_object_get(b->uids, dc_json_text_or_empty(object, uid_path));
 }
 
-/* An object is related if it is temporary, or if it belongs to one that was collected before. */
+/*
+ * An object is related if it is temporary, or if it belongs to one that was collected before.
+ */
 static bool is_related(const struct bundle *b, const json_t *object)
 {
     const json_t *owner = json_array_get(dc_json_at(object, "metadata.ownerReferences"), 0);
@@ -61,7 +63,7 @@ static const struct collection {
     enum dc_kube_kind kind;
     enum { ALL, SYSTEM_NAMESPACE, RELATED } scope;
     const char *labels, *fields;
-    const char *name; /* Default: the plural of the kind. */
+    const char *name; /* File name in the archive. Defaults to the kind's plural. */
 } collections[] = {
     {DC_KUBE_CRD, .labels = PART_OF},
     {DC_KUBE_NAMESPACE, .labels = PART_OF},
@@ -113,7 +115,7 @@ static bool can_continue(const struct bundle *b)
     return b->err->kind == DC_OK && !b->session->interrupted;
 }
 
-/* A NULL name or text means that memory ran out. */
+/* Add a file to the archive. A NULL name or text means that memory ran out. */
 static void add_file(struct bundle *b, const char *name, const char *redacted)
 {
     dc_autofree char *path = name ? dc_asprintf("decant-support/%s", name) : NULL;

@@ -2,8 +2,9 @@
 /*
  * cli/support/redact.c - removes credentials in two steps.
  *
- * Fields in which users or other software can put anything lose their values, whatever those look
- * like. All other text is searched for the places where credentials occur, such as URL queries.
+ * Fields in which users or other software can put anything lose their values, whatever those
+ * look like. All other text is searched for the places where credentials occur, such as URL
+ * queries.
  */
 #include "cli/support/redact.h"
 
@@ -21,9 +22,12 @@
 
 /* The second group of each match is replaced. */
 static const char *const patterns[] = {
-    /* User information. A password can contain a slash, but a path can contain an @ as well. */
+    /*
+     * The user and password in a URL. A password can contain a slash, but a path can contain an
+     * @ as well.
+     */
     "(://)([^ \"/]+|[^ \"/:[]+:[0-9]*[^ \"/0-9][^ \"]*)@",
-    /* A value that is a URL can contain spaces and quotes. */
+    /* The query of a string that is entirely a URL, which may contain spaces and quotes. */
     "^([a-z][a-z0-9+]*://[^?#]*[?#])(.+)",
     /* Queries and fragments, also of URLs without a scheme. */
     "(://[^ \"?#]*[?#])([^ \"]+)",
@@ -135,7 +139,10 @@ static bool is_known_annotation(const char *key)
     return false;
 }
 
-/* object is the value of the field parent, and key is one of its fields. */
+/*
+ * Whether all strings under `key` of `object` must be redacted. `parent` is the name of the
+ * field that holds `object`.
+ */
 static bool is_opaque(const char *parent, const json_t *object, const char *key)
 {
     if (strcmp(parent, "annotations") == 0)

@@ -9,10 +9,13 @@ struct cli_redactor;
 struct cli_redactor *cli_new_redactor(void);
 void cli_free_redactor(struct cli_redactor *r); /* NULL is allowed. */
 
-/* Returns a copy from malloc. */
+/* Return a redacted copy of the text, which the caller frees. */
 char *cli_redact_text(const struct cli_redactor *r, const char *text);
-/* Returns a copy of Kubernetes objects or any other JSON value. */
+/* Return a redacted copy of a Kubernetes object or any other JSON value. */
 json_t *cli_redact_json(const struct cli_redactor *r, const json_t *value);
 
-/* We cannot know what the arguments and logs of other containers reveal, such as a CSI driver's. */
+/*
+ * Whether the container is Decant's. The arguments and logs of others, such as a CSI driver,
+ * could reveal anything.
+ */
 bool cli_is_our_container(const json_t *container);
