@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/cache.c - the objects of one kind, by name and by UID.
+ * kube/cache.c - the objects of one kind, indexed by name and by UID.
  *
- * What a list brings waits beside the shelf until the list is whole: readers see the old state
- * or the new one, never a half. What has not changed is only marked.
+ * Listed objects are queued outside the store until the list is complete, so readers see either
+ * the old state or the new one. Unchanged objects are only marked as seen.
  */
 #include "kube/cache.h"
 
@@ -14,7 +14,7 @@
 #include "base/text/json.h"
 #include "kube/object_store.h"
 
-/* Objects that wait, in the order of their coming; each with a reference. */
+/* A FIFO queue that holds a reference to each of its items. */
 struct queue {
     struct dc_kube_item *first, *last;
 };
@@ -23,13 +23,13 @@ struct dc_kube_cache {
     void (*trim)(json_t *object);
     struct dc_kube_cache_events events;
     struct dc_kube_store store;
-    struct queue
-        listed;     /* of the list that is being taken in: those that are new or have changed */
-    uint64_t list;  /* its number; other items of the shelf that it has shown are marked so   */
-    json_t *buried; /* by UID: see dc_kube_cache_bury() */
-    json_t *
-        overtaken; /* by UID, what dc_kube_cache_list_change() has had: whether it is deleted */
-    bool distrusted; /* see dc_kube_cache_distrust() */
+    struct queue listed; /* New and changed objects from the list being loaded. */
+    /* Sequence number of the current list, copied to each item that the list contains. */
+    uint64_t list;
+    json_t *buried; /* UIDs of deleted objects whose DELETED event has not arrived yet. */
+    /* UIDs that had a watch event during the current list. The value is true for a deletion. */
+    json_t *overtaken;
+    bool distrusted; /* Report every listed object as changed; see dc_kube_cache_distrust(). */
 };
 
 int dc_kube_cache_new(enum dc_kube_kind kind, void (*trim)(json_t *object),
@@ -68,7 +68,10 @@ static void queue_add(struct queue *q, struct dc_kube_item *item)
     q->last = item;
 }
 
-/* NULL: no more. The reference is the caller's. */
+/*
+ * Remove the first item, and pass its reference to the caller. Returns NULL if the queue is
+ * empty.
+ */
 static struct dc_kube_item *queue_take(struct queue *q)
 {
     struct dc_kube_item *item = q->first;
@@ -206,8 +209,9 @@ static bool same_version(const struct dc_kube_item *item, const json_t *object)
 }
 
 /*
- * A watch brings changes that the cache has had: from an answer, or from a list of two states (kube/watch.c, list_done()). They
- * may be of an earlier object of that name.
+ * Whether the cached item is newer than `object`. The cache can be ahead of the watch after an
+ * API response or an inconsistent list (see list_done() in kube/watch.c). A stale event may
+ * even be for an earlier object of the same name.
  */
 static bool is_newer(const struct dc_kube_item *item, const json_t *object)
 {
@@ -220,7 +224,7 @@ static bool is_buried(const struct dc_kube_cache *cache, const json_t *object)
     return json_object_get(cache->buried, dc_json_text_or_empty(object, "metadata.uid"));
 }
 
-/* What stands where object belongs; NULL: nothing. */
+/* Set *ret to the cached item with the object's namespace and name, or to NULL. */
 static int find_existing(const struct dc_kube_cache *cache, const json_t *object,
                          struct dc_kube_item **ret, struct dc_err *err)
 {
@@ -240,13 +244,13 @@ static int make_item(struct dc_kube_cache *cache, json_t *object, struct dc_kube
 
     if (cache->trim)
         cache->trim(object);
-    /* Names alone are what kube/parse_object.h leaves, and trim() wants. */
+    /* Drop managedFields, unless dc_kube_parse() has already reduced it to field names. */
     if (!json_is_string(json_array_get(json_object_get(meta, "managedFields"), 0)))
-        (void)json_object_del(meta, "managedFields"); /* may be absent */
+        (void)json_object_del(meta, "managedFields");
     return dc_kube_item_new(&cache->store, object, ret, err);
 }
 
-/* Off the shelf; the reference is the caller's. */
+/* Remove an item from the store, and return a reference to it. */
 static struct dc_kube_item *take_down(struct dc_kube_cache *cache, struct dc_kube_item *item)
 {
     item->refs++;
@@ -259,7 +263,7 @@ static void notify_change(struct dc_kube_cache *cache, enum dc_kube_change chang
 {
     if (!cache->events.changed)
         return;
-    /* Who is told may ask for many others. */
+    /* Hold references, since lookups in the callback may evict these parsed objects. */
     dc_autojson json_t *was = json_incref(tree_of(old)), *is = json_incref(tree_of(now));
     cache->events.changed(cache->events.arg, change, was, is);
 }
@@ -298,7 +302,7 @@ int dc_kube_cache_drop(struct dc_kube_cache *cache, json_t *object, struct dc_er
         return -1;
     (void)json_object_del(cache->buried, dc_json_text_or_empty(object, "metadata.uid"));
     if (!there || !same_uid(there, object))
-        return 0; /* that one was never seen, or its successor is here already */
+        return 0; /* The object was never cached, or has already been replaced. */
     old = take_down(cache, there);
     notify_change(cache, DC_KUBE_DELETED, old, NULL);
     return 0;
@@ -320,7 +324,7 @@ bool dc_kube_cache_bury(struct dc_kube_cache *cache, const char *uid)
 
 void dc_kube_cache_list_begin(struct dc_kube_cache *cache)
 {
-    (void)json_object_clear(cache->buried); /* a list is of the newest state */
+    (void)json_object_clear(cache->buried); /* The list will reflect all earlier deletions. */
     json_decref(dc_steal(cache->overtaken));
     queue_drop(&cache->listed);
     cache->list++;
@@ -380,7 +384,9 @@ int dc_kube_cache_list_change(struct dc_kube_cache *cache, json_t *object, bool 
     return take_item(cache, object, err);
 }
 
-/* old: what had its name; NULL: nothing. */
+/*
+ * Report a listed item as added or modified. `old` is the previous item with its name, or NULL.
+ */
 static void notify_successor(struct dc_kube_cache *cache, struct dc_kube_item *old,
                              struct dc_kube_item *now)
 {
@@ -391,7 +397,10 @@ static void notify_successor(struct dc_kube_cache *cache, struct dc_kube_item *o
     notify_change(cache, is_same ? DC_KUBE_MODIFIED : DC_KUBE_ADDED, is_same ? old : NULL, now);
 }
 
-/* gone: those that are off the shelf already. */
+/*
+ * Move the listed items into the store, and report the changes. `gone` holds the deleted items,
+ * which have already been removed.
+ */
 static void show_listed(struct dc_kube_cache *cache, struct queue gone)
 {
     struct queue shown = {0};

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/cache.h - the objects of one watch, by namespace and name and by UID.
+ * kube/cache.h - the cached objects of one watch, indexed by namespace and name and by UID.
  *
- * Objects are immutable once they are in: a change replaces the object. Whoever needs one for
- * longer than a call takes json_incref(), and then may keep it as the snapshot that it is. All
- * have apiVersion and kind, and of metadata.managedFields the names that kube/parse_object.h leaves.
+ * Cached objects are immutable: an update replaces the object. To keep one beyond a call, take
+ * a reference with json_incref(). Every object has apiVersion and kind, and its
+ * metadata.managedFields is reduced as described in kube/parse_object.h.
  *
- * Kinds of which there are thousands are packed: kept as text, and made into trees when they are
- * asked for. What was borrowed goes when some others have been asked for: see
+ * Kinds with thousands of objects are "packed": stored as text and parsed on demand. A borrowed
+ * object then stays valid only for a limited number of further lookups; see
  * dc_kube_cache_pack().
  *
- * Belongs to the loop's thread. Readers use the first part; kube/watch.c writes.
+ * Use the cache only on the event loop's thread. Only the watch modifies it.
  */
 #pragma once
 #include <stdbool.h>
@@ -22,95 +22,120 @@
 
 struct dc_kube_cache;
 
-/* Borrowed; NULL: not there. ns NULL for cluster-scoped kinds. */
+/*
+ * Return a borrowed object, or NULL if it is not cached. `ns` is NULL for cluster-scoped kinds.
+ */
 json_t *dc_kube_cache_get(const struct dc_kube_cache *cache, const char *ns, const char *name);
 json_t *dc_kube_cache_by_uid(const struct dc_kube_cache *cache, const char *uid);
-/* Its metadata.resourceVersion, without looking into it; NULL: not there. Borrowed until it changes. */
+/*
+ * Return an object's resourceVersion without parsing the object, or NULL if it is not cached.
+ * The string is valid until the object changes.
+ */
 const char *dc_kube_cache_version(const struct dc_kube_cache *cache, const char *uid);
-/* The same by name. */
+/* Like dc_kube_cache_version(), but look the object up by name. */
 const char *dc_kube_cache_version_of(const struct dc_kube_cache *cache, const char *ns,
                                      const char *name);
 size_t dc_kube_cache_count(const struct dc_kube_cache *cache);
 
 /*
- * All objects, in no order that means anything:
+ * Iterate over all objects, in no particular order:
+ *
  *     for (void *it = dc_kube_cache_first(c); it; it = dc_kube_cache_next(c, it))
  *         use(dc_kube_cache_object(it));
- * Only until the loop runs again; of a packed cache an object only until the next is shown.
+ *
+ * The iterator is valid until the event loop runs again. In a cache that stores text, each
+ * object is valid only until the next dc_kube_cache_object().
  */
 void *dc_kube_cache_first(const struct dc_kube_cache *cache);
 void *dc_kube_cache_next(const struct dc_kube_cache *cache, void *it);
 json_t *dc_kube_cache_object(void *it);
 /*
- * To go on after the loop has run: _resume() takes what _pause() has answered, and answers the same place, or the first if that
- * object has changed meanwhile. What has changed comes last, so nothing is missed.
+ * Suspend an iteration while the event loop runs. dc_kube_cache_resume() returns the same
+ * position, or the first one if that object has changed. Changed objects move to the end, so
+ * none is missed.
  */
 void *dc_kube_cache_pause(void *it);
 void *dc_kube_cache_resume(const struct dc_kube_cache *cache, void *paused);
-/* Without looking into the object. */
+/* Test the namespace, or get the UID, of the iterator's object without parsing it. */
 bool dc_kube_cache_is_in(const void *it, const char *ns);
 const char *dc_kube_cache_uid(const void *it);
 
-/* --- For the watch --- */
+/* --- Functions that only the watch calls --- */
 
 enum dc_kube_change { DC_KUBE_ADDED, DC_KUBE_MODIFIED, DC_KUBE_DELETED };
 
 struct dc_kube_cache_events {
     /*
-     * After the cache has changed. old: NULL when ADDED; now: NULL when DELETED. Both
-     * are borrowed for the call. An object that was deleted and made again under its
-     * name is DELETED, then ADDED. What a list shows again unchanged (same UID and
-     * resourceVersion) is not told.
+     * Called after the cache has changed. `old` is NULL for ADDED and `now` is NULL for
+     * DELETED; both are borrowed for the call. An object that was recreated under the same name
+     * is reported as DELETED, then ADDED. A relist does not report objects whose UID and
+     * resourceVersion are unchanged.
      */
     void (*changed)(void *arg, enum dc_kube_change change, json_t *old, json_t *now);
     void *arg;
 };
 
-/* trim: see kube/watch.h; NULL: none. *events is copied. */
+/*
+ * Create a cache. `trim`, if not NULL, removes unneeded fields from each object; see
+ * kube/watch.h. *events is copied.
+ */
 int dc_kube_cache_new(enum dc_kube_kind kind, void (*trim)(json_t *object),
                       const struct dc_kube_cache_events *events, struct dc_kube_cache **ret,
                       struct dc_err *err);
 /*
- * Keep objects as text, and the trees of the last `warm` (4 at least) that were asked for: until then
- * what is borrowed is there. Before the first object. DC_NO_MEMORY.
+ * Store objects as text, and keep only the last `warm` (at least 4) parsed objects. A borrowed
+ * object is valid until it is evicted from those. Call while the cache is empty. Fails with
+ * DC_NO_MEMORY.
  */
 int dc_kube_cache_pack(struct dc_kube_cache *cache, unsigned warm, struct dc_err *err);
-/* Of a packed cache: objects that are read too often to be parsed each time. */
+/*
+ * Exempt objects from being stored as text if they are read too often to parse them each time.
+ */
 void dc_kube_cache_keep_unpacked(struct dc_kube_cache *cache,
                                  bool (*which)(const json_t *object));
-/* No callbacks. NULL is allowed. */
+/* Free the cache, which may be NULL, without calling any callbacks. */
 void dc_kube_cache_free(struct dc_kube_cache *cache);
 
 /*
- * One event of a watch. object is changed (trimmed) and kept, unless a newer state of it is here
- * already. DC_CORRUPT: no name or no UID.
+ * Apply one watch event. dc_kube_cache_put() trims `object` in place and stores it, unless a
+ * newer version is cached. Both fail with DC_CORRUPT if the object has no name or UID.
  */
 int dc_kube_cache_put(struct dc_kube_cache *cache, json_t *object, struct dc_err *err);
 int dc_kube_cache_drop(struct dc_kube_cache *cache, json_t *object, struct dc_err *err);
-/* It is deleted, and the watch has not told that yet: what it still tells of it is ignored. False: it is not here. */
+/*
+ * Remove an object whose deletion the watch has not reported yet, and ignore its remaining
+ * events. Returns false if it is not cached.
+ */
 bool dc_kube_cache_bury(struct dc_kube_cache *cache, const char *uid);
 
 /*
- * A list, page by page: begin, page..., commit. Readers see the old state until commit,
- * which tells all differences, deletions first; begin again forgets the pages so far. A
- * broken item fails (DC_CORRUPT) and the list is to be thrown away.
+ * Load a paginated list: call _list_begin(), _list_page() for each page, and _list_commit().
+ * Readers see the old state until the commit, which reports all differences, deletions first.
+ * Beginning again discards the pages so far. A malformed item fails with DC_CORRUPT, and the
+ * list must then be discarded.
  */
 void dc_kube_cache_list_begin(struct dc_kube_cache *cache);
 int dc_kube_cache_list_page(struct dc_kube_cache *cache, json_t *items, struct dc_err *err);
-/* An event of a watch that began where the list did: it becomes part of the list, and later pages do not undo it. */
+/*
+ * Merge a watch event into the list being loaded, so that later pages do not undo it. The watch
+ * must have started at the list's resourceVersion.
+ */
 int dc_kube_cache_list_change(struct dc_kube_cache *cache, json_t *object, bool deleted,
                               struct dc_err *err);
-/* Where nobody needs the old state: readers see the pages so far, and are told of them. */
+/*
+ * Publish and report the pages loaded so far. Use this only if readers do not need the old
+ * state.
+ */
 void dc_kube_cache_list_show(struct dc_kube_cache *cache);
 void dc_kube_cache_list_commit(struct dc_kube_cache *cache);
 /*
- * The objects that are here may be of a history that is lost: the next list, begun already or not,
- * tells each of its objects as changed, even one that has the same resourceVersion.
+ * Make the current or next list report every object as changed, even if its resourceVersion is
+ * the same. Needed after an etcd restore, when versions may be reused.
  */
 void dc_kube_cache_distrust(struct dc_kube_cache *cache);
 
 /*
- * Whether a resourceVersion is from before another of the same kind: numbers, which may be compared
- * (KEP-5504). False when one is NULL or no number.
+ * Whether resourceVersion `version` is older than `than`. Versions of the same kind may be
+ * compared as numbers (KEP-5504). Returns false if either is NULL or not a number.
  */
 bool dc_kube_is_older(const char *version, const char *than);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/choose_config.c - which configuration to take, in the order of kubectl. */
+/*
+ * kube/choose_config.c - chooses between kubeconfig files and the in-cluster configuration, as
+ * kubectl does.
+ */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -11,8 +14,8 @@
 #define FILES_MAX 64
 
 /*
- * Whether there is anything in it. An empty file, or /dev/null, is how people say that there is no kubeconfig;
- * a pipe has no size before it is read.
+ * Whether the file has content. Users specify an empty file or /dev/null to mean "no
+ * kubeconfig". A pipe has no size, so it always counts.
  */
 static bool has_text(const char *path)
 {
@@ -22,7 +25,7 @@ static bool has_text(const char *path)
            (st.st_size > 0 || !S_ISREG(st.st_mode));
 }
 
-/* Those files of $KUBECONFIG that say something. *ret_found false: none does. */
+/* Load the non-empty files in $KUBECONFIG. Sets *ret_found to false if there are none. */
 static int from_list(const char *list, const char *context, struct dc_kube_config *ret,
                      bool *ret_found, struct dc_err *err)
 {

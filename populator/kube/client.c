@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/client.c - one request from start to answer.
+ * kube/client.c - queues, sends and retries API requests.
  *
- *     start -> sent -> (told to wait -> sent again)* -> done
- *
- * Ways to fail: no connection, no answer in time, an answer that is no JSON or too large (all
- * DC_KUBE_UNKNOWN), a definite refusal (kube/status.h).
+ * A connection failure, a timeout, and a response that is malformed or too large all give
+ * DC_KUBE_UNKNOWN. kube/status.h classifies the server's error responses.
  */
 #include "kube/client.h"
 
@@ -25,24 +23,24 @@
 
 #define CALL_TIMEOUT_MS 30000
 /*
- * Requests under way at once, whoever started them. A request has
- * some 50 KiB in libcurl, and thousands may be wanted at the same time; the server does not get through
- * them sooner.
+ * Maximum number of requests in flight. Each takes about 50 KiB in libcurl, and callers may
+ * start thousands at once, which the server would not handle any faster.
  */
-#define AT_ONCE   40
-#define REPLY_MAX (64 * DC_MIB) /* 500 objects of 128 KiB; one has 1.5 MiB at most */
+#define AT_ONCE 40
+/* Enough for a page of 500 objects of 128 KiB. One object is at most 1.5 MiB. */
+#define REPLY_MAX (64 * DC_MIB)
 
 struct dc_kube {
     struct dc_kube_transport transport;
-    char *name; /* fieldManager */
+    char *name; /* The fieldManager of all writes. */
     struct dc_kube_call *calls;
-    struct dc_kube_call *waiting,
-        *waiting_last; /* for their turn, in the order of their coming */
+    /* FIFO queue of requests that exceed the concurrency limit. */
+    struct dc_kube_call *waiting, *waiting_last;
     unsigned on_wire;
     bool closing;
     struct dc_kube_stats stats;
-    void (*on_exchange)(void *arg,
-                        const struct dc_kube_exchange *exchange); /* NULL: nobody listens */
+    /* Optional listener for metrics. */
+    void (*on_exchange)(void *arg, const struct dc_kube_exchange *exchange);
     void *on_exchange_arg;
 };
 
@@ -51,22 +49,23 @@ struct dc_kube_call {
     struct dc_kube_call *next, *prev;
     struct dc_kube_call *waits_next;
     bool waits, on_wire;
-    struct dc_kube_asked asked; /* its strings are the next three */
+    struct dc_kube_asked asked; /* Its strings point to `ns`, `name` and `subresource` below. */
     char *ns, *name, *subresource;
     struct dc_kube_wire wire;
     dc_kube_done_fn *done;
     void *arg;
-    struct dc_http_req *req;    /* NULL: nothing is under way */
-    struct dc_loop_timer timer; /* until the next try         */
+    struct dc_http_req *req;    /* The HTTP request in flight, or NULL. */
+    struct dc_loop_timer timer; /* Fires when the next retry is due. */
     struct dc_buf reply;
-    struct dc_kube_items items; /* without a reader they are in the reply */
+    /* Parser for streamed list items. Without a reader, the items stay in `reply`. */
+    struct dc_kube_items items;
     int status;
     uint32_t retry_after_s;
     uint64_t started_ns, deadline_ns;
-    uint64_t sent_ns; /* this try */
+    uint64_t sent_ns; /* When the current attempt was sent. */
     unsigned tries;
-    bool distrusted;   /* the 401 has had its second try */
-    struct dc_err err; /* why nothing could be sent      */
+    bool distrusted;   /* The request has already been retried after a 401. */
+    struct dc_err err; /* Why the request could not be sent. */
 };
 
 struct dc_kube_transport *dc_kube_transport_of(struct dc_kube *kube)
@@ -138,11 +137,11 @@ static void call_unlink(struct dc_kube_call *call)
     kube->stats.running--;
 }
 
-/* --- Turns --- */
+/* --- Limiting concurrent requests --- */
 
 static void call_send(struct dc_kube_call *call);
 
-/* The Lease's calls must not wait for those of a claim. */
+/* Lease requests bypass the queue, so that other work cannot delay leader election. */
 static bool call_must_wait(const struct dc_kube_call *call)
 {
     return call->kube->on_wire >= AT_ONCE && call->asked.ref.kind != DC_KUBE_LEASE;
@@ -171,7 +170,7 @@ static void call_wait_no_more(struct dc_kube_call *call)
     call->waits = false;
 }
 
-/* The next one's turn. */
+/* Release the request's concurrency slot, and send queued requests. */
 static void call_off_wire(struct dc_kube_call *call)
 {
     struct dc_kube *kube = call->kube;
@@ -228,9 +227,9 @@ void dc_kube_on_exchange(struct dc_kube *kube,
     kube->on_exchange_arg = arg;
 }
 
-/* --- The answer --- */
+/* --- Handling the response --- */
 
-/* The call is gone when this returns; whatever the callback starts is another one. */
+/* Run the request's callback, and then free the request. */
 static void call_finish(struct dc_kube_call *call, const struct dc_kube_reply *reply)
 {
     struct dc_kube_stats *stats = &call->kube->stats;
@@ -244,7 +243,7 @@ static void call_finish(struct dc_kube_call *call, const struct dc_kube_reply *r
     call_free(call);
 }
 
-/* No usable answer: why is a failure of the transport. */
+/* Finish with DC_KUBE_UNKNOWN because there is no usable response. `why` is the cause. */
 static void call_finish_unknown(struct dc_kube_call *call, int status, const struct dc_err *why)
 {
     struct dc_kube_reply reply = {.answer = DC_KUBE_UNKNOWN, .status = status};
@@ -283,7 +282,7 @@ static void call_finish_status(struct dc_kube_call *call, int status)
     call_finish(call, &reply);
 }
 
-/* Try again later, unless the time does not reach. */
+/* Schedule a retry. Returns false if that would be past the deadline. */
 static bool call_again(struct dc_kube_call *call, uint64_t wait_ms)
 {
     if (dc_clock_ns() + wait_ms * DC_NS_PER_MS >= call->deadline_ns)
@@ -366,7 +365,10 @@ void dc_kube_read_items(struct dc_kube_call *call, const struct dc_kube_reader *
     call->items = (struct dc_kube_items){.reader = *reader, .item = DC_BUF(REPLY_MAX)};
 }
 
-/* In its turn, of which its time is a part: one that is over is answered at once. */
+/*
+ * Send the request, or queue it if too many are in flight. Time in the queue counts towards its
+ * timeout.
+ */
 static void call_send(struct dc_kube_call *call)
 {
     struct dc_http_events events = {
@@ -382,7 +384,7 @@ static void call_send(struct dc_kube_call *call)
     dc_buf_reset(&call->reply);
     call->retry_after_s = 0;
     call->wire.send.total_timeout_ms = (uint32_t)left_ms + 1;
-    /* A failure is told by the timer: done() never runs inside dc_kube_start(). */
+    /* Report a failure from the timer, because done() must not run inside dc_kube_start(). */
     if (dc_kube_transport_send(&call->kube->transport, &call->wire.send, &events, &call->req,
                                &call->err) != 0) {
         dc_loop_timer_arm(call->kube->transport.loop, &call->timer, 0);
@@ -402,7 +404,7 @@ static void timer_fired(struct dc_loop_timer *t)
         call_send(call);
 }
 
-/* --- The request --- */
+/* --- Starting a request --- */
 
 static int copy_text(const char *s, char **ret, struct dc_err *err)
 {

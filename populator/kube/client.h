@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/client.h - requests to one API server, many at once, on a loop.
+ * kube/client.h - asynchronous, concurrent requests to one Kubernetes API server.
  *
- * A request is started, and its answer comes later to a callback on the loop's thread. There
- * is no client-side rate limit: the server's own (429) is obeyed. What the server says it
- * has not done (429, or 503 with Retry-After) is sent again here, with back-off, until the
- * request's time is over; so is, once, what it answers with 401, after the token file has
- * been read again. Anything else comes to the caller, who looks again and decides again.
+ * Each response is passed to a callback on the event loop's thread. There is no client-side
+ * rate limit. A request that the server did not process (429, or 503 with Retry-After) is
+ * retried with backoff until it times out. After a 401, the credentials are reloaded and the
+ * request is retried once. All other results go to the caller.
  */
 #pragma once
 #include <stdbool.h>
@@ -18,80 +17,97 @@
 #include "kube/resource.h"
 #include "net/loop.h"
 
-struct dc_kube;      /* a connection pool to one API server */
-struct dc_kube_call; /* one request                         */
+struct dc_kube;      /* A connection pool for one API server. */
+struct dc_kube_call; /* One pending request. */
 
 /*
- * config is borrowed for the life of the client. name ("decant-controller") is copied; it is
- * the User-Agent and the fieldManager of all writes.
+ * Create a client. `config` must outlive it. `name`, such as "decant-controller", is copied,
+ * and used as the User-Agent and as the fieldManager of all writes.
  */
 int dc_kube_new(struct dc_loop *loop, const struct dc_kube_config *config, const char *name,
                 struct dc_kube **ret, struct dc_err *err);
 /*
- * Cancels what runs, without callbacks. Watches and recorders are to be ended before. Not from
- * inside a callback. NULL is allowed.
+ * Free the client, which may be NULL, and cancel pending requests without callbacks. Stop its
+ * watches and Event recorders first. Must not be called from a callback.
  */
 void dc_kube_free(struct dc_kube *kube);
 
 enum dc_kube_verb {
-    DC_KUBE_GET,         /* an object                                                    */
-    DC_KUBE_LIST,        /* a collection, one page: metadata.continue says if there is more */
-    DC_KUBE_CREATE,      /* body: the object                                             */
-    DC_KUBE_REPLACE,     /* body: the object, with resourceVersion                       */
-    DC_KUBE_JSON_PATCH,  /* body: an array of operations, see kube/patch.h. RFC 6902     */
-    DC_KUBE_MERGE_PATCH, /* body: an object. RFC 7386                                    */
-    DC_KUBE_APPLY,       /* body: the fields we own. Server-side apply, forced           */
+    DC_KUBE_GET,         /* Read one object. */
+    DC_KUBE_LIST,        /* Read one page. metadata.continue is set if there are more. */
+    DC_KUBE_CREATE,      /* The body is the object. */
+    DC_KUBE_REPLACE,     /* The body is the object, with its resourceVersion. */
+    DC_KUBE_JSON_PATCH,  /* The body is an RFC 6902 array of operations; see kube/patch.h. */
+    DC_KUBE_MERGE_PATCH, /* The body is an RFC 7386 merge patch. */
+    DC_KUBE_APPLY,       /* Forced server-side apply. The body has the fields that we own. */
     DC_KUBE_DELETE,
 };
 
 enum dc_kube_propagation {
-    DC_KUBE_BACKGROUND, /* dependents go later */
-    DC_KUBE_FOREGROUND, /* dependents go first */
-    DC_KUBE_ORPHAN,     /* dependents stay     */
+    DC_KUBE_BACKGROUND, /* Delete dependents after the object. */
+    DC_KUBE_FOREGROUND, /* Delete dependents before the object. */
+    DC_KUBE_ORPHAN,     /* Keep dependents. */
 };
 
-/* Everything is borrowed by dc_kube_start() and copied where it is needed later. */
+/* An API request. dc_kube_start() copies everything that it needs. */
 struct dc_kube_request {
     enum dc_kube_verb verb;
     struct dc_kube_ref ref;
-    const json_t *body;         /* as the verb says; NULL for GET, LIST, DELETE               */
-    const char *label_selector; /* LIST; NULL: none                                           */
-    const char *field_selector; /* LIST; NULL: none                                           */
-    const char *page;           /* LIST: metadata.continue of the page before; NULL: first    */
-    uint32_t limit;             /* LIST: objects in a page; 0: 500                            */
-    bool metadata_only;         /* GET, LIST: objects have metadata and no more               */
-    const char *uid;            /* DELETE: only the object with this UID; NULL: any           */
-    const char *resource_version; /* DELETE: only when it is still this; NULL: any            */
-    enum dc_kube_propagation propagation; /* DELETE                                           */
-    bool dry_run; /* writes: validated and admitted, quotas included, but nothing is stored */
-    uint32_t timeout_ms; /* for all tries together; 0: 30 s                            */
+    const json_t *body;         /* NULL for GET, LIST and DELETE. */
+    const char *label_selector; /* Optional, for LIST. */
+    const char *field_selector; /* Optional, for LIST. */
+    const char *page;           /* For LIST: the previous page's metadata.continue, or NULL. */
+    uint32_t limit;             /* For LIST: the page size, or 0 for 500. */
+    bool metadata_only;         /* For GET and LIST: return only the objects' metadata. */
+    const char *uid;            /* Optional precondition for DELETE. */
+    const char *resource_version;         /* Optional precondition for DELETE. */
+    enum dc_kube_propagation propagation; /* For DELETE. */
+    bool dry_run; /* Run validation and admission, including quotas, but store nothing. */
+    uint32_t timeout_ms; /* Timeout including retries, or 0 for 30 s. */
 };
 
-/* What came of it. Enough to decide on; the texts are in err. */
+/* The result of a request, classified by HTTP status. */
 enum dc_kube_answer {
-    DC_KUBE_DONE,      /* 2xx                                                                 */
-    DC_KUBE_NOT_FOUND, /* 404: no such object (or no such kind: the CRDs are not installed)   */
-    DC_KUBE_EXISTS,    /* 409 AlreadyExists                                                   */
-    DC_KUBE_CONFLICT,  /* 409 Conflict, or a failed `test` or missing path of a JSON Patch:
-                          somebody else was there first. Look again, then decide again        */
-    DC_KUBE_DENIED,    /* 401, 403; also what an admission plugin or a quota refused          */
-    DC_KUBE_INVALID,   /* 400, 405, 413, 415, 422: the request is wrong; again does not help  */
-    DC_KUBE_EXPIRED,   /* 410: the resourceVersion or page is too old; list again             */
-    DC_KUBE_UNKNOWN,   /* no answer, or 5xx, or still 429: it may have been done or not       */
+    DC_KUBE_DONE,      /* 2xx */
+    DC_KUBE_NOT_FOUND, /* 404: the object does not exist, or its CRD is not installed. */
+    DC_KUBE_EXISTS,    /* 409 AlreadyExists */
+    /*
+     * 409 Conflict, or a failed `test` or missing path in a JSON Patch. Another writer came
+     * first, so read the object again before retrying.
+     */
+    DC_KUBE_CONFLICT,
+    DC_KUBE_DENIED,  /* 401 or 403, including rejection by admission or a quota. */
+    DC_KUBE_INVALID, /* 400, 405, 406, 413, 415 or 422. Retrying does not help. */
+    DC_KUBE_EXPIRED, /* 410: the resourceVersion or continue token is too old. List again. */
+    /* No response, 5xx, or 429 until the timeout. The request may have taken effect. */
+    DC_KUBE_UNKNOWN,
 };
 
-/* Borrowed by the callback: json_incref() what is to be kept. */
+/*
+ * The response to a request, valid only during the callback. Use json_incref() to keep the
+ * body.
+ */
 struct dc_kube_reply {
     enum dc_kube_answer answer;
-    int status;   /* of HTTP; 0: none came                                                    */
-    json_t *body; /* the object, list or Status; NULL when nothing readable came. DELETE: the
-                     object when finalizers still hold it, else mostly a Status               */
+    int status; /* HTTP status, or 0 if there was no response. */
     /*
-     * DC_OK with DC_KUBE_DONE, and the text else: verb, resource, namespace/name, what
-     * the server said, what to do. Kinds: NOT_FOUND -> DC_NOT_FOUND, EXISTS ->
-     * DC_EXISTS, CONFLICT -> DC_BUSY, DENIED -> DC_DENIED, INVALID -> DC_BAD_INPUT,
-     * EXPIRED -> DC_CHANGED, UNKNOWN -> DC_UNAVAILABLE or DC_TIMEOUT. dc_err_reason() of
-     * these speaks of sources: for an Event take a reason of your own.
+     * The object, list or Status; NULL if the response could not be parsed. DELETE returns the
+     * object while it has finalizers, and otherwise usually a Status.
+     */
+    json_t *body;
+    /*
+     * DC_OK for DC_KUBE_DONE. Otherwise the message has the verb, the object, the server's
+     * error and a remedy, and the kind is:
+     *
+     *     DC_KUBE_NOT_FOUND   DC_NOT_FOUND
+     *     DC_KUBE_EXISTS      DC_EXISTS
+     *     DC_KUBE_CONFLICT    DC_BUSY
+     *     DC_KUBE_DENIED      DC_DENIED
+     *     DC_KUBE_INVALID     DC_BAD_INPUT
+     *     DC_KUBE_EXPIRED     DC_CHANGED
+     *     DC_KUBE_UNKNOWN     DC_UNAVAILABLE or DC_TIMEOUT
+     *
+     * Do not use dc_err_reason() of these in an Event: its reasons describe data sources.
      */
     struct dc_err err;
 };
@@ -103,41 +119,54 @@ struct dc_kube_reply {
 typedef void dc_kube_done_fn(void *arg, const struct dc_kube_reply *reply);
 
 /*
- * Start a request. *ret is valid until done is called or dc_kube_cancel(); ret may be NULL.
- * What is wrong with the request itself fails here (DC_BAD_INPUT); all else comes through
- * done. Inside done new requests may be started and others cancelled.
+ * Start a request. `ret` may be NULL; *ret is valid until `done` is called or the request is
+ * cancelled. A malformed request fails here with DC_BAD_INPUT, and all other results go to
+ * `done`, which may start and cancel other requests.
  */
 int dc_kube_start(struct dc_kube *kube, const struct dc_kube_request *request,
                   dc_kube_done_fn *done, void *arg, struct dc_kube_call **ret,
                   struct dc_err *err);
 
-/* No callback any more. The server may have done it, or may still do it. NULL is allowed. */
+/*
+ * Cancel a request without calling its callback. The server may still process it. `call` may be
+ * NULL.
+ */
 void dc_kube_cancel(struct dc_kube_call *call);
 
-/* Whether our own token is for this audience, which is then one of the API server's. False also without a token that says so. */
+/*
+ * Whether the client's own token has this audience, which shows that the API server accepts it.
+ * False if there is no such JWT.
+ */
 bool dc_kube_has_audience(const struct dc_kube *kube, const char *audience);
 
-/* For metrics. Counts since the start. */
+/* Request counters since the client was created, for metrics. */
 struct dc_kube_stats {
-    uint64_t calls;   /* finished                                        */
-    uint64_t retries; /* sent again by the client                        */
-    uint64_t failed;  /* finished with DC_KUBE_UNKNOWN                   */
-    uint64_t call_ms; /* the sum over all finished, waiting for retries too */
+    uint64_t calls;   /* Finished requests. */
+    uint64_t retries; /* Automatic retries. */
+    uint64_t failed;  /* Requests that ended with DC_KUBE_UNKNOWN. */
+    uint64_t call_ms; /* Total duration of finished requests, including retry delays. */
     unsigned running;
 };
 void dc_kube_stats(const struct dc_kube *kube, struct dc_kube_stats *ret);
 
-/* For metrics too: one request over the wire, each try of a call by itself; watches are not told. */
+/*
+ * One HTTP round trip, for metrics. Each retry is reported separately, and watches are not
+ * reported.
+ */
 struct dc_kube_exchange {
-    const char *verb; /* "get", "list", "merge patch": static */
+    const char *verb; /* A static string, such as "get", "list" or "patch". */
     const struct dc_kube_ref *ref;
-    int status;  /* of HTTP; 0: no answer came */
-    uint64_t ns; /* from sending to the end of the answer */
+    int status;  /* HTTP status, or 0 if there was no response. */
+    uint64_t ns; /* Nanoseconds from sending the request to the end of the response. */
 };
-/* One listener; told NULL: none any more. On the loop's thread, before the call's own callback. */
+/*
+ * Set the single listener for round trips, or remove it with NULL. It runs on the event loop's
+ * thread, before the request's own callback.
+ */
 void dc_kube_on_exchange(struct dc_kube *kube,
                          void (*on_exchange)(void *arg,
                                              const struct dc_kube_exchange *exchange),
                          void *arg);
 
-const char *dc_kube_answer_name(enum dc_kube_answer answer); /* static: "CONFLICT" */
+/* Return the result's name as a static string, such as "CONFLICT". */
+const char *dc_kube_answer_name(enum dc_kube_answer answer);

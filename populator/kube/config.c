@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/config.c - the configuration of a pod. */
+/* kube/config.c - the in-cluster client configuration, from a pod's ServiceAccount. */
 #include "kube/config.h"
 
 #include <stdlib.h>
@@ -12,7 +12,7 @@
 #include "kube/file.h"
 #include "kube/plugin.h"
 
-#define NAMESPACE_MAX_BYTES 256 /* a DNS label has 63 */
+#define NAMESPACE_MAX_BYTES 256 /* A namespace is a DNS label of at most 63 bytes. */
 
 void dc_kube_config_done(struct dc_kube_config *config)
 {
@@ -62,7 +62,7 @@ int dc_kube_config_in_cluster(const char *host, const char *port, const char *di
         return dc_fail(
             err, DC_NOT_FOUND, 0,
             "not in a pod: KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set");
-    /* An IPv6 address stands in brackets in a URL. */
+    /* An IPv6 address needs brackets in a URL. */
     c.server = dc_asprintf(strchr(host, ':') ? "https://[%s]:%s" : "https://%s:%s", host, port);
     c.ca_file = dc_asprintf("%s/ca.crt", dir);
     c.token_file = dc_asprintf("%s/token", dir);

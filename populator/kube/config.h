@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/config.h - where the API server is and who we are: a kubeconfig, or a pod's account. */
+/*
+ * kube/config.h - the API server's address and our credentials, from a kubeconfig or a pod's
+ * ServiceAccount.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -10,42 +13,47 @@
 #define DC_KUBE_SERVICE_ACCOUNT "/var/run/secrets/kubernetes.io/serviceaccount"
 
 /*
- * Strings are owned; NULL: not set. Of a pair _file / _pem at most one is set. Files are read
- * again for each new connection, so that a rotated one is taken up without a restart.
+ * Client configuration. Strings are owned, and NULL if unset. At most one of each _file and
+ * _pem pair is set. Files are read for each new connection, so rotating them needs no restart.
  */
 struct dc_kube_config {
-    char *server;           /* "https://10.0.0.1:443", without a slash at its end     */
-    char *server_name;      /* that its certificate has, if not the host of server */
-    char *proxy;            /* URL, which may hold a password */
-    bool use_proxy_env;     /* without one: https_proxy and no_proxy count */
-    char *ca_file, *ca_pem; /* both NULL: the system's                               */
+    char *server; /* A URL such as "https://10.0.0.1:443", without a trailing slash. */
+    /* Name in the server's certificate, if it differs from the URL's host. */
+    char *server_name;
+    char *proxy;            /* Proxy URL, which may contain a password. */
+    bool use_proxy_env;     /* If `proxy` is NULL, honour https_proxy and no_proxy. */
+    char *ca_file, *ca_pem; /* Both NULL to use the system's CAs. */
     char *cert_file, *cert_pem;
     char *key_file, *key_pem;
-    char *token;                   /* fixed; never logged                                   */
-    char *token_file;              /* looked at before each request; wins over token        */
-    char *ns;                      /* the context's or the pod's namespace; "default"       */
-    bool insecure;                 /* do not verify the server                              */
-    struct dc_kube_plugin *plugin; /* renews token, cert_pem and key_pem: kube/plugin.h */
-    int64_t expires_ms;            /* wall time, of what a plugin has brought; 0: never */
+    char *token;      /* A static bearer token. Never log it. */
+    char *token_file; /* Checked before each request. Takes precedence over `token`. */
+    char *ns;         /* Namespace of the context or pod, or "default". */
+    bool insecure;    /* Do not verify the server's certificate. */
+    /* Credential plugin that renews the token or client certificate; see kube/plugin.h. */
+    struct dc_kube_plugin *plugin;
+    /* Wall-clock time at which the plugin's credentials expire, or 0 for never. */
+    int64_t expires_ms;
 };
 
 /*
- * The order of kubectl: the file `path` when not NULL; else those of $KUBECONFIG, merged; else
- * $HOME/.kube/config; where none of them exists the pod's service account, unless a context is named.
- * context NULL: the current one.
- * When there is nothing at all: DC_NOT_FOUND, with the list of what was tried. Reads the
- * environment: before threads are started.
+ * Load the configuration as kubectl does: from `path` if it is not NULL, or else the merged
+ * files in $KUBECONFIG, or else $HOME/.kube/config. Without such a file, use the pod's
+ * ServiceAccount, unless `context` is set. A NULL `context` selects the current one.
+ *
+ * Fails with DC_NOT_FOUND, listing what was tried, if there is no configuration. This reads the
+ * environment, so call it before starting threads.
  */
 int dc_kube_config_load(const char *path, const char *context, struct dc_kube_config *ret,
                         struct dc_err *err);
 
 /*
- * A kubeconfig file; context NULL: its current-context. Paths in it are relative to its
- * folder. DC_NOT_FOUND: no such file, context, cluster or user. DC_BAD_INPUT: not a
- * kubeconfig, with the line where the YAML is wrong. DC_UNSUPPORTED: auth-provider,
- * basic authentication or impersonation in what the context
- * uses; the text names the key. A program that is named to bring credentials is run: kube/exec_credentials.h
- * has what can go wrong then.
+ * Load a kubeconfig file. A NULL `context` selects its current-context. Paths are relative to
+ * the file's directory. A credential plugin is run; see kube/exec_credentials.h for its errors.
+ * Other errors:
+ *
+ *     DC_NOT_FOUND     the file, context, cluster or user does not exist
+ *     DC_BAD_INPUT     the file is not a valid kubeconfig; YAML errors give the line
+ *     DC_UNSUPPORTED   the context uses auth-provider, basic authentication or impersonation
  *
  * Format: client.authentication and clientcmd/api/v1 Config, Kubernetes v1.36.
  */
@@ -53,16 +61,16 @@ int dc_kube_config_file(const char *path, const char *context, struct dc_kube_co
                         struct dc_err *err);
 
 /*
- * Several of them as one: of clusters, users and contexts the first of each name counts, and the first
- * current-context. n is at least 1.
+ * Load and merge one or more kubeconfig files. The first cluster, user or context of each name
+ * wins, as does the first current-context.
  */
 int dc_kube_config_files(const char *const *paths, size_t n, const char *context,
                          struct dc_kube_config *ret, struct dc_err *err);
 
 /*
- * What a pod has: KUBERNETES_SERVICE_HOST and _PORT as given, and the files token, ca.crt
- * and namespace in dir (DC_KUBE_SERVICE_ACCOUNT). DC_NOT_FOUND: not in a pod, or a file is
- * missing.
+ * Build the in-cluster configuration from the values of KUBERNETES_SERVICE_HOST and _PORT, and
+ * the files token, ca.crt and namespace in `dir` (normally DC_KUBE_SERVICE_ACCOUNT). Fails with
+ * DC_NOT_FOUND if any is missing.
  */
 int dc_kube_config_in_cluster(const char *host, const char *port, const char *dir,
                               struct dc_kube_config *ret, struct dc_err *err);

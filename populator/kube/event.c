@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/event.c - make an Event, or raise the count of the one that was made before.
+ * kube/event.c - creates an Event, or increases the count of an earlier identical one.
  *
- * Each slot is one Event that is remembered by a hash of what makes it the same. What
- * happens again while its request is under way, or too soon after, is only counted; one
- * timer sends the counts later.
+ * Each slot remembers one Event by its hash. A repeat that arrives during its request, or too
+ * soon after, is only counted. A single timer sends the counts later.
  */
 #include "kube/event.h"
 
@@ -20,32 +19,36 @@
 #include "base/time/clock.h"
 #include "kube/transport.h"
 
-#define AGAIN_MS    5000
-#define REMEMBERED  2048
-#define IN_FLIGHT   64
-#define NAME_PREFIX 200 /* an Event's name has 253 bytes at most, ".", 16 digits included */
+#define AGAIN_MS   5000
+#define REMEMBERED 2048
+#define IN_FLIGHT  64
+/*
+ * Bytes of the object's name to use in an Event's name. With "." and 16 digits, it must fit in
+ * 253.
+ */
+#define NAME_PREFIX 200
 
 struct slot {
     struct dc_kube_events *events;
-    uint64_t hash; /* of UID, type, reason and message; 0: the slot is free */
+    uint64_t hash; /* Hash of UID, type, reason and message; 0 for a free slot. */
     char *ns, *name, *message;
-    struct dc_kube_call *call; /* NULL: nothing under way */
-    bool made;                 /* the Event exists         */
-    uint32_t count, sent;      /* told to us, told to the server */
-    int64_t last_ms;           /* wall time of the last one      */
+    struct dc_kube_call *call; /* The request in flight, or NULL. */
+    bool made;                 /* The Event has been created on the server. */
+    uint32_t count, sent;      /* Occurrences recorded, and occurrences sent to the server. */
+    int64_t last_ms;           /* Wall-clock time of the last occurrence. */
     uint64_t sent_ns;
 };
 
 struct dc_kube_events {
     struct dc_kube *kube;
     struct dc_loop *loop;
-    struct dc_loop_timer timer; /* counts that wait */
+    struct dc_loop_timer timer; /* Sends the pending counts. */
     char *component, *instance;
     uint64_t again_ns;
     void (*failed)(void *arg, const struct dc_err *err);
     void *arg;
     unsigned in_flight;
-    uint64_t serial; /* makes names differ */
+    uint64_t serial; /* Counter that makes Event names unique. */
     size_t n;
     struct slot slots[];
 };
@@ -103,7 +106,10 @@ int dc_kube_events_new(struct dc_kube *kube, const struct dc_kube_events_spec *s
 
 /* --- Sending --- */
 
-/* Cut between characters. From malloc; NULL: no memory. */
+/*
+ * Return a copy of the message, truncated at a UTF-8 character boundary, or NULL if out of
+ * memory.
+ */
 static char *message_cut(const char *message)
 {
     size_t len = strnlen(message, DC_KUBE_EVENT_MESSAGE + 1);
@@ -116,7 +122,10 @@ static char *message_cut(const char *message)
     return dc_asprintf("%.*s...", (int)len, message);
 }
 
-/* Whatever is no UTF-8 would make the whole Event unsendable. */
+/*
+ * Convert the message to JSON. If it is not valid UTF-8, replace its non-ASCII bytes so that
+ * the Event can still be sent.
+ */
 static json_t *message_json(const struct slot *s)
 {
     json_t *j = json_string(s->message);
@@ -141,7 +150,10 @@ static void slot_done(void *arg, const struct dc_kube_reply *reply)
             dc_loop_timer_arm(e->loop, &e->timer, e->again_ns / DC_NS_PER_MS);
         return;
     }
-    /* An Event that was counted up has expired (an hour, by default): the next one is new. */
+    /*
+     * A 404 on an update means that the Event has expired (after an hour, by default). The next
+     * occurrence creates a new one.
+     */
     if (!(s->made && reply->answer == DC_KUBE_NOT_FOUND) && e->failed)
         e->failed(e->arg, &reply->err);
     slot_clear(s);
@@ -178,7 +190,7 @@ static int slot_count_up(struct slot *s, struct dc_err *err)
     return slot_send(s, DC_KUBE_MERGE_PATCH, body, err);
 }
 
-/* Send what is due, and come again for what is not. */
+/* Send the counts that are due, and re-arm the timer for the others. */
 static void timer_fired(struct dc_loop_timer *t)
 {
     struct dc_kube_events *e = dc_container_of(t, struct dc_kube_events, timer);
@@ -202,9 +214,12 @@ static void timer_fired(struct dc_loop_timer *t)
         dc_loop_timer_arm(e->loop, t, DC_MAX(e->again_ns / DC_NS_PER_MS / 4, 1));
 }
 
-/* --- What it says --- */
+/* --- Building an Event --- */
 
-/* What makes an Event the same: all but the numbers in its message. Two that collide would only share a count. */
+/*
+ * Hash an Event for deduplication, ignoring digits in its message. A collision only merges two
+ * Events.
+ */
 static uint64_t hash_event(const json_t *object, enum dc_kube_event_type type,
                            const char *reason, const char *message)
 {
@@ -215,10 +230,10 @@ static uint64_t hash_event(const json_t *object, enum dc_kube_event_type type,
     for (; *message; message++)
         if (!isdigit((unsigned char)*message))
             hash = dc_hash_add_byte(hash, (unsigned char)*message);
-    return hash | 1; /* 0 is a free slot */
+    return hash | 1; /* Never 0, which marks a free slot. */
 }
 
-/* "NAME.HEX": unique, and a valid name when NAME had to be cut. */
+/* Return a unique name of the form NAME.HEX, which stays valid if NAME has to be truncated. */
 static char *event_name(struct dc_kube_events *e, const char *name, int64_t wall_ms)
 {
     size_t len = strnlen(name, NAME_PREFIX);
@@ -238,21 +253,21 @@ static json_t *event_json(const struct slot *s, const json_t *object,
     dc_clock_rfc3339(s->last_ms, false, now);
     return json_pack("{s:s, s:s, s:{s:s, s:s}, s:{s:s, s:s, s:s*, s:s, s:s, s:s*},"
                      " s:s, s:s, s:o, s:{s:s}, s:s, s:s, s:s, s:s, s:i}",
-                     "apiVersion", "v1", "kind", "Event",             /* */
-                     "metadata", "name", s->name, "namespace", s->ns, /* */
+                     "apiVersion", "v1", "kind", "Event",             /*  */
+                     "metadata", "name", s->name, "namespace", s->ns, /*  */
                      "involvedObject", "apiVersion", dc_json_str(object, "apiVersion"), "kind",
                      dc_json_str(object, "kind"), "namespace",
                      dc_json_str(object, "metadata.namespace"), "name",
                      dc_json_str(object, "metadata.name"), "uid",
                      dc_json_str(object, "metadata.uid"), "resourceVersion",
-                     dc_json_str(object, "metadata.resourceVersion"), /* */
+                     dc_json_str(object, "metadata.resourceVersion"), /*  */
                      "type", type == DC_KUBE_WARNING ? "Warning" : "Normal", "reason", reason,
                      "message", message_json(s), "source", "component", e->component,
                      "reportingComponent", e->component, "reportingInstance", e->instance,
                      "firstTimestamp", now, "lastTimestamp", now, "count", 1);
 }
 
-/* --- Telling --- */
+/* --- Recording an Event --- */
 
 static int check_event(const json_t *object, const char *reason, struct dc_err *err)
 {
@@ -268,7 +283,9 @@ static int check_event(const json_t *object, const char *reason, struct dc_err *
     return 0;
 }
 
-/* The slot with this hash, else a free one, else the one that was silent for longest. */
+/*
+ * Return the slot with this hash, or else a free one, or else the least recently used idle one.
+ */
 static struct slot *slot_for(struct dc_kube_events *e, uint64_t hash)
 {
     struct slot *best = NULL;
@@ -295,7 +312,10 @@ static int make_event(struct slot *s, uint64_t hash, const json_t *object,
     slot_clear(s);
     s->count = 1;
     s->last_ms = dc_clock_wall_ms();
-    /* Events on cluster-scoped objects live in "default". Event validation, v1.36. */
+    /*
+     * Events on cluster-scoped objects belong in "default" (Event validation, Kubernetes
+     * v1.36).
+     */
     s->ns = strdup(ns ? ns : "default");
     s->message = message_cut(message);
     s->name = event_name(s->events, dc_json_str(object, "metadata.name"), s->last_ms);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/exec.c - see exec.h. */
+/* kube/exec.c - runs a command in a pod's container over a WebSocket connection. */
 #include "kube/exec.h"
 
 #include <stdlib.h>
@@ -14,13 +14,13 @@
 
 #define TIMEOUT_MS 30000
 #define OUTPUT_MAX 2048
-#define MESSAGE_MAX \
-    (64u * 1024) /* of the channels that are read; the server copies 32 KiB at a time */
-#define QUERY_MAX (64u * 1024)
-#define INPUT_MAX (4u << 20) /* a part of a frame, and what curl gives at once behind it */
-#define KEY_BYTES 16
+/* Largest accepted message. The server sends 32 KiB at a time. */
+#define MESSAGE_MAX (64u * 1024)
+#define QUERY_MAX   (64u * 1024)
+#define INPUT_MAX   (4u << 20) /* Room for a partial frame plus the next chunk from libcurl. */
+#define KEY_BYTES   16
 
-/* k8s.io/apimachinery, pkg/util/remotecommand/constants.go */
+/* Channel numbers from k8s.io/apimachinery, pkg/util/remotecommand/constants.go. */
 enum { CHANNEL_OUT = 1, CHANNEL_ERR = 2, CHANNEL_STATUS = 3 };
 enum { OP_CLOSE = 8 };
 
@@ -28,10 +28,11 @@ struct dc_kube_exec {
     struct dc_http_req *req;
     dc_kube_exec_done_fn *done;
     void *arg;
-    bool upgraded, ended; /* ended: the status of the command has come */
+    /* The WebSocket handshake succeeded; the command's exit status has arrived. */
+    bool upgraded, ended;
     int exit_code;
-    struct dc_buf in;     /* a frame that is not complete, or what refuses the request */
-    struct dc_buf output; /* the beginning: `failed` when there is more */
+    struct dc_buf in;     /* An incomplete frame, or the body of an HTTP error. */
+    struct dc_buf output; /* The start of the command's output. The rest is dropped. */
     struct dc_err err;
 };
 
@@ -42,9 +43,14 @@ static void free_exec(struct dc_kube_exec *x)
     free(x);
 }
 
-/* --- What the server says --- */
+/* --- Parsing WebSocket messages --- */
 
-/* {"status": "Failure", "reason": "NonZeroExitCode", "details": {"causes": [{"reason": "ExitCode", "message": "1"}]}} */
+/*
+ * Parse the command's final Status. An exit code of 1 looks like this:
+ *
+ *     {"status": "Failure", "reason": "NonZeroExitCode",
+ *      "details": {"causes": [{"reason": "ExitCode", "message": "1"}]}}
+ */
 static void take_status(struct dc_kube_exec *x, const char *text, size_t len)
 {
     dc_autojson json_t *status = NULL;
@@ -77,7 +83,10 @@ static void take_message(struct dc_kube_exec *x, const char *data, size_t len)
                          DC_MIN(len - 1, x->output.max - x->output.len - 1));
 }
 
-/* RFC 6455, 5.2. The length of the frame at the beginning of what has come; 0: it is not complete. */
+/*
+ * Return the length of the first frame in `in` (RFC 6455, section 5.2): 0 if it is incomplete,
+ * or SIZE_MAX if it is too large.
+ */
 static size_t measure_frame(const struct dc_buf *in, size_t *ret_head)
 {
     const unsigned char *p = (const unsigned char *)in->data;
@@ -97,7 +106,10 @@ static size_t measure_frame(const struct dc_buf *in, size_t *ret_head)
     return len > MESSAGE_MAX ? SIZE_MAX : in->len < *ret_head + len ? 0 : *ret_head + len;
 }
 
-/* Each message of Kubernetes is one frame. False: there is no more to come. */
+/*
+ * Process all complete frames; Kubernetes sends one per message. Returns false if the stream
+ * has ended or failed.
+ */
 static bool take_frames(struct dc_kube_exec *x)
 {
     size_t head = 0, len;
@@ -135,8 +147,9 @@ static enum dc_http_take on_body(void *arg, const void *data, size_t len)
 }
 
 /*
- * The server has answered as it does to any other request. A 404 that is no Status is from a kubelet that does not know the
- * pod, as after its restart (pkg/kubelet/server/server.go, getExec): the pod may well be running.
+ * Turn an HTTP error response into x->err. A 404 without a Status comes from a kubelet that
+ * does not know the pod, as after a restart (getExec in pkg/kubelet/server/server.go). The pod
+ * may still be running.
  */
 static void explain_refusal(struct dc_kube_exec *x, int http)
 {
@@ -217,7 +230,7 @@ static int send_request(struct dc_kube_exec *x, struct dc_kube *kube,
     const struct dc_kube_send send = {
         .method = "GET",
         .path = path.data,
-        .accept = "Accept: */*", /* it is no object that is asked for */
+        .accept = "Accept: */*", /* The response is not an API object. */
         .total_timeout_ms = spec->timeout_ms ? spec->timeout_ms : TIMEOUT_MS,
         .upgrade = upgrade,
     };

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/exec.h - run a command in a container of a pod, as `kubectl exec` does.
+ * kube/exec.h - runs a command in a pod's container, as `kubectl exec` does.
  *
- * WebSocket (RFC 6455) with the subprotocols v5.channel.k8s.io and v4.channel.k8s.io (k8s.io/apimachinery,
- * pkg/util/remotecommand): each message begins with the number of its channel. Nothing is sent to the command, so only
- * what the server sends is read.
+ * Uses WebSocket (RFC 6455) with the subprotocols v5.channel.k8s.io and v4.channel.k8s.io
+ * (k8s.io/apimachinery, pkg/util/remotecommand), in which each message starts with a channel
+ * number. The command gets no input, so only receiving is implemented.
  */
 #pragma once
 #include <stdint.h>
@@ -14,20 +14,25 @@
 
 struct dc_kube_exec;
 
-/* Strings are borrowed for the call. */
+/* The command to run. Strings need only be valid during dc_kube_exec_start(). */
 struct dc_kube_exec_spec {
     const char *ns, *pod, *container;
-    const char *const *command; /* NULL-terminated; no shell is put around it */
-    uint32_t timeout_ms;        /* 0: 30 s                                    */
+    const char *const *command; /* NULL-terminated argv. No shell is involved. */
+    uint32_t timeout_ms;        /* 0 for 30 s. */
 };
 
-/* Instead of an exit code, with an error. 0 with an error: the request was refused. */
-#define DC_KUBE_EXEC_MAY_RUN    (-1) /* the command may have been started, and may go on */
-#define DC_KUBE_EXEC_CANNOT_RUN 126  /* the node says so; as in a shell                   */
+/*
+ * Special exit codes that accompany an error. An error with exit code 0 means that the request
+ * was refused.
+ */
+/* The command may have started, and may still be running. */
+#define DC_KUBE_EXEC_MAY_RUN (-1)
+/* The node could not start the command. Shells use this code too. */
+#define DC_KUBE_EXEC_CANNOT_RUN 126
 
 /*
- * Called exactly once, on the loop's thread, unless cancelled. err DC_OK: the command has ended with that exit code. output:
- * the beginning of what it has printed, on either channel.
+ * Called exactly once on the event loop's thread, unless cancelled. If `err` is DC_OK, the
+ * command exited with `exit_code`. `output` is the start of its combined stdout and stderr.
  */
 typedef void dc_kube_exec_done_fn(void *arg, int exit_code, const char *output,
                                   const struct dc_err *err);
@@ -35,5 +40,5 @@ typedef void dc_kube_exec_done_fn(void *arg, int exit_code, const char *output,
 int dc_kube_exec_start(struct dc_kube *kube, const struct dc_kube_exec_spec *spec,
                        dc_kube_exec_done_fn *done, void *arg, struct dc_kube_exec **ret,
                        struct dc_err *err);
-/* The command may go on. NULL is allowed. */
+/* Close the connection. The command may keep running. `x` may be NULL. */
 void dc_kube_exec_cancel(struct dc_kube_exec *x);

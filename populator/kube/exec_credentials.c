@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/exec_credentials.c - see exec_credentials.h. */
+/* kube/exec_credentials.c - runs a kubeconfig's credential plugin, and parses its output. */
 #include "kube/exec_credentials.h"
 
 #include <stdlib.h>
@@ -11,12 +11,12 @@
 #include "base/text/buf.h"
 #include "base/time/clock.h"
 
-#define WORDS_MAX 64 /* arguments, and as many variables */
+#define WORDS_MAX 64 /* Maximum number of arguments, and of environment variables. */
 #define GROUP     "client.authentication.k8s.io/"
 
 extern char **environ;
 
-/* Words for posix_spawn(), NULL at the end. */
+/* A NULL-terminated argv or environment for posix_spawn(). */
 struct words {
     char **word;
     size_t n;
@@ -43,7 +43,10 @@ static int words_take(struct words *w, char *word, struct dc_err *err)
     return 0;
 }
 
-/* Words with a path are files beside the kubeconfig; others are looked for in PATH. */
+/*
+ * Build the plugin's argv. A relative path is resolved against the kubeconfig's directory, and
+ * a bare name is looked up in PATH.
+ */
 static int make_args(const char *dir, const json_t *exec, struct words *ret, struct dc_err *err)
 {
     const char *command = dc_json_text_or_empty(exec, "command");
@@ -69,7 +72,10 @@ static int make_args(const char *dir, const json_t *exec, struct words *ret, str
     return 0;
 }
 
-/* Whether the program may ask the person. A mode that is not given is IfAvailable, as in v1beta1. */
+/*
+ * Set *ret to whether the plugin may prompt the user. interactiveMode defaults to IfAvailable,
+ * as in v1beta1.
+ */
 static int check_mode(const json_t *exec, bool *ret, struct dc_err *err)
 {
     const char *mode = dc_json_text_or_empty(exec, "interactiveMode");
@@ -88,7 +94,10 @@ static int check_mode(const json_t *exec, bool *ret, struct dc_err *err)
     return 0;
 }
 
-/* What the kubeconfig has for exec plugins of this cluster, of whatever type; NULL: nothing. */
+/*
+ * Return the cluster's kubeconfig extension for exec plugins, which may be any JSON value, or
+ * NULL.
+ */
 static json_t *find_config(const json_t *cluster)
 {
     const json_t *item;
@@ -100,7 +109,7 @@ static json_t *find_config(const json_t *cluster)
     return NULL;
 }
 
-/* What the program is told in KUBERNETES_EXEC_INFO. */
+/* Build the plugin's environment entry KUBERNETES_EXEC_INFO. */
 static char *make_info(const json_t *exec, const json_t *cluster, bool interactive)
 {
     static const char *const keys[] = {"server", "tls-server-name", "insecure-skip-tls-verify",
@@ -121,7 +130,10 @@ static char *make_info(const json_t *exec, const json_t *cluster, bool interacti
     return text ? dc_asprintf("KUBERNETES_EXEC_INFO=%s", text) : NULL;
 }
 
-/* Whether "NAME=value" is among the words by its name. */
+/*
+ * Whether the environment `w` already sets the NAME of `variable`, which has the form
+ * NAME=value.
+ */
 static bool names_variable(const struct words *w, const char *variable)
 {
     size_t len = strcspn(variable, "=") + 1;
@@ -158,7 +170,7 @@ static int make_env(const json_t *exec, const json_t *cluster, bool interactive,
     return 0;
 }
 
-/* --- Its answer --- */
+/* --- Parsing the plugin's output --- */
 
 static int copy_member(const json_t *status, const char *key, char **ret, struct dc_err *err)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/file.c - read a small file whole. */
+/* kube/file.c - reads a small file into memory. */
 #include "kube/file.h"
 
 #include <errno.h>
@@ -51,7 +51,7 @@ int dc_kube_file_read(const char *path, size_t max, char **ret, size_t *ret_len,
 
     size_t len = b.len;
     char *text = dc_buf_adds(&b, "") ? dc_buf_steal(&b) : NULL;
-    explicit_bzero(part, sizeof part); /* tokens pass through here */
+    explicit_bzero(part, sizeof part); /* The buffer may hold a token. */
     if (!text)
         return dc_fail(err, DC_NO_MEMORY, 0, "read %s", path);
     *ret = text;

@@ -7,7 +7,7 @@
 #define TIMEOUT_MS 15000
 
 struct response {
-    struct dc_http_req *request; /* NULL once it has ended */
+    struct dc_http_req *request; /* NULL once the request has ended. */
     struct dc_buf *text;
     struct dc_err *err;
     int status;

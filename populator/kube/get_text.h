@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/get_text.h - reads what the API server serves besides objects: logs, discovery, its version. */
+/*
+ * kube/get_text.h - reads what the API server serves besides objects: logs, discovery, its
+ * version.
+ */
 #pragma once
 #include "base/text/buf.h"
 #include "kube/client.h"

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/item_reader.c - see item_reader.h. A list has one array at its top, `items`. */
+/*
+ * kube/item_reader.c - splits a list response into items, assuming that `items` is its only
+ * top-level array.
+ */
 #include "kube/item_reader.h"
 
 #include <string.h>
 
 #include "base/num.h"
 
-#define ARRAY_DEPTH 2 /* inside the list and its array */
+#define ARRAY_DEPTH 2 /* Nesting depth directly inside the `items` array. */
 
 int dc_kube_reader_apply(const struct dc_kube_reader *reader, const json_t *object,
                          json_t **ret, struct dc_err *err)

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/item_reader.h - reads each object of a list from its text as soon as that has arrived, for kinds of which little is
- * kept. The memory that a page needs is that of its largest object's text.
+ * kube/item_reader.h - processes each item of a list response as soon as its text has arrived.
+ *
+ * This suits kinds of which few fields are kept: only one object's text is buffered, instead of
+ * the whole page.
  */
 #pragma once
 #include <stdbool.h>
@@ -13,32 +15,41 @@
 struct dc_kube_call;
 
 struct dc_kube_reader {
-    /* Pure. *ret: what is kept of the object, with its name, namespace, UID and version; NULL: nothing. */
+    /*
+     * Set *ret to the fields of the object to keep, including its name, namespace, UID and
+     * resourceVersion, or to NULL to skip it. Must have no side effects.
+     */
     int (*read)(const void *arg, struct dc_span object, json_t **ret, struct dc_err *err);
     const void *arg;
 };
 
-/* The same from an object's tree. */
+/* Run the reader on an object that has already been parsed. */
 int dc_kube_reader_apply(const struct dc_kube_reader *reader, const json_t *object,
                          json_t **ret, struct dc_err *err);
 
-/* Right after dc_kube_start() of a list: the items of its answer are those that the reader keeps. Implemented beside the client. */
+/*
+ * Filter the items of a LIST response through `reader`. Call immediately after dc_kube_start().
+ * Defined in kube/client.c.
+ */
 void dc_kube_read_items(struct dc_kube_call *call, const struct dc_kube_reader *reader);
 
-/* One answer. Zeroes, but for the reader and item.max. */
+/* Parser state for one response. Set `reader` and item.max, and zero the rest. */
 struct dc_kube_items {
     struct dc_kube_reader reader;
-    struct dc_buf item; /* the text of the one that is arriving */
+    struct dc_buf item; /* Text of the item that is being received. */
     json_t *kept;
     struct dc_err err;
     size_t depth;
     bool in_array, in_string, escaped;
 };
 
-/* The next bytes. What is not an item is added to `rest`. False: see items->err, or rest->failed. */
+/*
+ * Feed response bytes to the parser. Text outside the items is appended to `rest`. Returns
+ * false on failure; see items->err and rest->failed.
+ */
 bool dc_kube_items_add(struct dc_kube_items *items, const char *data, size_t len,
                        struct dc_buf *rest);
-/* Puts what was kept into list, the tree of the rest. */
+/* Append the kept items to `list`, the parsed remainder of the response. */
 int dc_kube_items_finish(struct dc_kube_items *items, json_t *list, struct dc_err *err);
-/* Frees all; it can take another answer. */
+/* Free the parser's memory, and prepare it for another response. */
 void dc_kube_items_reset(struct dc_kube_items *items);

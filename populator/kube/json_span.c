@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/json_span.c - see json_span.h. RFC 8259. */
+/* kube/json_span.c - finds values in JSON text (RFC 8259) without parsing it. */
 #include "kube/json_span.h"
 
 #include <string.h>
 
-/* Behind the string that begins at p; NULL: it has no end. */
+/* Return the position after the string at `p`, or NULL if it is unterminated. */
 static const char *skip_string(const char *p, const char *end)
 {
     while ((p = memchr(p + 1, '"', (size_t)(end - p - 1))) != NULL) {
@@ -18,7 +18,7 @@ static const char *skip_string(const char *p, const char *end)
     return NULL;
 }
 
-/* The same of an object or an array. */
+/* Return the position after the object or array at `p`, or NULL if it is unterminated. */
 static const char *skip_nested(const char *p, const char *end)
 {
     size_t depth = 0;
@@ -39,7 +39,7 @@ static bool is_separator(char c)
     return c == ',' || c == ':' || (unsigned char)c <= ' ';
 }
 
-/* The same of a number, true, false or null. */
+/* Return the position after the number, true, false or null at `p`. */
 static const char *skip_literal(const char *p, const char *end)
 {
     while (p < end && !is_separator(*p) && *p != '}' && *p != ']')
@@ -61,7 +61,7 @@ struct dc_span dc_span_first(const char *text, size_t len)
                                     : (struct dc_span){0};
 }
 
-/* Keys and values alike. */
+/* Advance *item to the next key or value inside `outer`. Returns false at the end. */
 static bool take_next(struct dc_span outer, char opening, struct dc_span *item)
 {
     if (outer.len == 0 || outer.at[0] != opening)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/json_span.h - finds values in JSON text without making a tree, which costs ten times the time and up to thirty times the
- * memory of its text.
+ * kube/json_span.h - finds values in JSON text without parsing it, which takes ten times as
+ * long and up to thirty times the text's memory.
  *
- * For what the API server has written: keys are compared as they are spelled, and what is skipped is not checked. Text that is
- * no JSON gives arbitrary spans inside that text.
+ * Meant for responses of the API server: keys are compared without unescaping, and skipped text
+ * is not validated. Invalid JSON gives arbitrary spans within the text.
  */
 #pragma once
 #include <stdbool.h>
@@ -12,20 +12,26 @@
 
 #include "base/text/json.h"
 
-/* The text of one value, borrowed. at NULL: there is none, which all functions take. */
+/*
+ * The borrowed text of one JSON value. `at` is NULL for a missing value, which all functions
+ * accept.
+ */
 struct dc_span {
     const char *at;
     size_t len;
 };
 
-/* The value that text begins with. None: it is cut off. */
+/* Return the first value in `text`, or an empty span if it is truncated. */
 struct dc_span dc_span_first(const char *text, size_t len);
 struct dc_span dc_span_member(struct dc_span object, const char *key);
-/* Moves *item on to the next of an array, or from none to the first. False: no more. */
+/*
+ * Advance *item to the array's next element, or to the first if *item is empty. Returns false
+ * at the end.
+ */
 bool dc_span_next(struct dc_span array, struct dc_span *item);
 
-/* Whether it is the string `text`, which needs no escapes. */
+/* Whether the value is the string `text`, which must not need escaping. */
 bool dc_span_is(struct dc_span value, const char *text);
 bool dc_span_is_true(struct dc_span value);
-/* Its tree. NULL: there is none, it is no JSON, or memory is short. */
+/* Parse the value. Returns NULL if it is missing or invalid, or if out of memory. */
 json_t *dc_span_parse(struct dc_span value);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/kubeconfig.c - one context of a kubeconfig.
+ * kube/kubeconfig.c - loads one context from kubeconfig files.
  *
- * Only the context, cluster and user that are used are looked at: an exec plugin of another
- * user is not run. What we do not support there is refused rather than skipped: skipping
- * it would be to talk to the server as somebody else.
+ * Only the selected context, cluster and user are examined, so other users' exec plugins never
+ * run. Unsupported settings are rejected, because ignoring them could mean acting under the
+ * wrong identity.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -17,17 +17,26 @@
 #include "kube/plugin.h"
 #include "kube/yaml_tree.h"
 
-#define CA_MAX_BYTES (1 << 20) /* all that a distribution trusts has a fifth of it */
+#define CA_MAX_BYTES (1 << 20) /* About five times the size of a distribution's CA bundle. */
 
-/* What is read: of several files one behind the other, where the first of a name is found first. */
+/*
+ * The merged kubeconfig. Entries are concatenated in file order, so the first one of each name
+ * wins.
+ */
 struct kubeconfig {
     json_t *tree;
 };
 
-/* In each cluster and user: the folder of its file, for its paths. No key of a kubeconfig has a blank. */
+/*
+ * Key added to each entry, with the directory of its file for relative paths. The space keeps
+ * it from clashing with real keys.
+ */
 #define FOLDER "of folder"
 
-/* clusters[name].cluster and its like. */
+/*
+ * Find the entry called `name` in a list such as "clusters", and return its `member`, such as
+ * "cluster".
+ */
 static int find_named(const struct kubeconfig *k, const char *list, const char *member,
                       const char *name, json_t **ret, struct dc_err *err)
 {
@@ -60,7 +69,7 @@ static int refuse_keys(const json_t *map, const char *const *keys, struct dc_err
     return 0;
 }
 
-/* A member that must be a text when it is there; *ret NULL: it is not there, or is empty. */
+/* Get an optional string field. *ret is NULL if it is missing or empty. */
 static int text_of(const json_t *map, const char *key, const char **ret, struct dc_err *err)
 {
     const json_t *v = json_object_get(map, key);
@@ -83,7 +92,7 @@ static int copy_text(const json_t *map, const char *key, char **ret, struct dc_e
     return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "kubeconfig");
 }
 
-/* A path, relative to the folder of the kubeconfig. */
+/* Copy a path field, resolving it against the kubeconfig's directory. */
 static int copy_path(const json_t *map, const char *key, char **ret, struct dc_err *err)
 {
     const char *s = NULL, *folder = dc_json_text_or_empty(map, FOLDER);
@@ -96,7 +105,10 @@ static int copy_path(const json_t *map, const char *key, char **ret, struct dc_e
     return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "kubeconfig");
 }
 
-/* KEY-data as base64 of PEM, or else KEY as a path: the data wins, as in kubectl. */
+/*
+ * Read KEY-data as base64-encoded PEM, or else KEY as a path. The data takes precedence, as in
+ * kubectl.
+ */
 static int copy_pem(const json_t *map, const char *key, char **ret_file, char **ret_pem,
                     struct dc_err *err)
 {
@@ -140,7 +152,10 @@ static int read_cluster(const struct kubeconfig *k, const char *name, struct dc_
     return 0;
 }
 
-/* A program that is told about its cluster gets the CA itself, also that of a file: client-go, rest/exec.go. */
+/*
+ * Embed the CA file in the cluster information for a credential plugin, as client-go does in
+ * rest/exec.go.
+ */
 static int embed_ca(json_t *cluster, const struct dc_kube_config *c, struct dc_err *err)
 {
     dc_autofree char *pem = NULL;
@@ -157,7 +172,7 @@ static int embed_ca(json_t *cluster, const struct dc_kube_config *c, struct dc_e
     return 0;
 }
 
-/* A program that brings what the rest of the user would hold. */
+/* Run the user's credential plugin, which cannot be combined with other credentials. */
 static int read_exec(const struct kubeconfig *k, const json_t *user, const char *cluster,
                      struct dc_kube_config *c, struct dc_err *err)
 {
@@ -224,9 +239,12 @@ static int read_context(const struct kubeconfig *k, const char *name, struct dc_
     return user ? read_user(k, user, cluster ? cluster : "", c, err) : 0;
 }
 
-/* --- Files --- */
+/* --- Merging files --- */
 
-/* Each cluster and user of a file says where that is; an entry of another kind is found by nobody. */
+/*
+ * Append one file's entries to the merged list, and record their directory. Malformed entries
+ * are harmless, because find_named() skips them.
+ */
 static int add_entries(json_t *all, const json_t *file, const char *list, const char *member,
                        const char *folder, struct dc_err *err)
 {

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/lease.c - see lease.h.
+ * kube/lease.c - acquires, renews and releases a Lease.
  *
- *     look -> (there is none: create | it is ours or has ended: take | it is another's: wait) -> look
- *     held -> renew -> held ... -> lost
- *
- * One request at a time. A conflict means that somebody else was there first: look again.
+ * A candidate polls the Lease. It creates a missing one, takes one that has expired or is
+ * already its own, and otherwise waits. The holder renews it until it is lost or released. Only
+ * one request runs at a time, and after a conflict the Lease is read again.
  */
 #include "kube/lease.h"
 
@@ -25,21 +24,23 @@
 struct dc_kube_lease {
     struct dc_kube *kube;
     struct dc_loop *loop;
-    struct dc_loop_timer timer; /* the next look or renewal        */
-    struct dc_loop_timer end;   /* when what is held has been lost */
+    struct dc_loop_timer timer; /* Fires for the next poll or renewal. */
+    struct dc_loop_timer end;   /* Fires when our term expires without a renewal. */
     struct dc_kube_lease_spec spec;
     char *ns, *name, *holder;
     struct dc_kube_call *call;
-    json_t *observed;    /* the object as it was last seen; NULL: none, or not looked yet   */
-    uint64_t changed_ns; /* when it was first seen like this, by our clock                  */
-    uint64_t asked_ns;   /* when the request that is under way was sent                     */
-    uint64_t until_ns;   /* held, and surely nobody else's before; 0: not held              */
-    uint64_t from_ns;    /* taken over: until then the one who had it may still work        */
-    int64_t transitions; /* as it will be when we have it                                   */
-    char *reported;      /* the holder that was told of last                                */
-    uint64_t trouble_ns; /* since when it can be neither read nor written; 0: it can        */
-    bool troubled;       /* told of that                                                    */
-    bool over;           /* lost, or released                                               */
+    json_t *observed;    /* The Lease as last seen, or NULL if it is missing or not read yet. */
+    uint64_t changed_ns; /* When we first saw this version of the Lease, by our clock. */
+    uint64_t asked_ns;   /* When the current request was sent. */
+    /* Time until which nobody else can hold the Lease, or 0 if we do not hold it. */
+    uint64_t until_ns;
+    /* After a forced takeover, the previous holder may keep working until this time. */
+    uint64_t from_ns;
+    int64_t transitions; /* The value of leaseTransitions for our term. */
+    char *reported;      /* The holder that was last reported to the callback. */
+    uint64_t trouble_ns; /* When requests began to fail, or 0 if they succeed. */
+    bool troubled;       /* The current outage has been reported. */
+    bool over;           /* The Lease has been lost or released. */
     void (*released)(void *arg);
     void *released_arg;
 };
@@ -65,8 +66,8 @@ static void end_trouble(struct dc_kube_lease *l)
 }
 
 /*
- * The network of a pod may need some seconds after its start: what can pass by itself is told when
- * it has lasted for as long as a lease does.
+ * Report an outage once. A new pod's network may take a few seconds to come up, so tolerate
+ * transient errors for one lease duration.
  */
 static void report_trouble(struct dc_kube_lease *l, const struct dc_kube_reply *reply)
 {
@@ -107,7 +108,7 @@ static void lose_lease(struct dc_kube_lease *l, const char *why)
     l->spec.lost(l->spec.arg, &err);
 }
 
-/* A request that cannot even be sent is like one without an answer. */
+/* Send a request for the Lease. If it cannot be started, retry later. */
 static void send_request(struct dc_kube_lease *l, struct dc_kube_request *r,
                          dc_kube_done_fn *done)
 {
@@ -123,7 +124,7 @@ static void send_request(struct dc_kube_lease *l, struct dc_kube_request *r,
         retry_later(l);
 }
 
-/* renew_ms: what others have to wait once nothing is written any more. */
+/* Build the Lease object. `duration_ms` is how long others must wait after the last update. */
 static json_t *lease_body(const struct dc_kube_lease *l, const char *holder,
                           uint32_t duration_ms)
 {
@@ -160,7 +161,10 @@ static void on_end(struct dc_loop_timer *t)
                "it could not be renewed in time; another controller may have it now");
 }
 
-/* Written by us: until then nobody else takes it, however late the answer has come. */
+/*
+ * Start or extend our term after a successful write. It is measured from when the request was
+ * sent, so a late response cannot prolong it.
+ */
 static void hold_lease(struct dc_kube_lease *l)
 {
     uint64_t now = dc_clock_ns(), had = l->until_ns;
@@ -192,7 +196,7 @@ static void on_written(void *arg, const struct dc_kube_reply *reply)
     }
     if (l->until_ns &&
         (reply->answer == DC_KUBE_NOT_FOUND || reply->answer == DC_KUBE_CONFLICT)) {
-        read_lease(l); /* by whom, and whose is it now? */
+        read_lease(l); /* Someone else changed the Lease. Find out who holds it. */
         return;
     }
     retry_later(l);
@@ -212,7 +216,7 @@ static void take_lease(struct dc_kube_lease *l)
         retry_later(l);
 }
 
-/* --- Looking --- */
+/* --- Polling the Lease --- */
 
 static void report_holder(struct dc_kube_lease *l)
 {
@@ -221,11 +225,11 @@ static void report_holder(struct dc_kube_lease *l)
     if (!l->spec.follows || (l->reported && strcmp(l->reported, holder) == 0))
         return;
     free(l->reported);
-    l->reported = strdup(holder); /* without memory it is told again */
+    l->reported = strdup(holder); /* If this fails, the holder is just reported again. */
     l->spec.follows(l->spec.arg, holder);
 }
 
-/* How long the holder keeps it without another renewal. */
+/* How long the current holder keeps the Lease without renewing it. */
 static uint64_t duration_ns(const struct dc_kube_lease *l)
 {
     json_t *seconds =
@@ -264,7 +268,7 @@ static void on_read(void *arg, const struct dc_kube_reply *reply)
         take_lease(l);
         return;
     }
-    end_trouble(l); /* there is nothing to write */
+    end_trouble(l); /* The read succeeded, and a follower needs no write. */
     report_holder(l);
     retry_later(l);
 }
@@ -288,7 +292,7 @@ static void on_time(struct dc_loop_timer *t)
         read_lease(l);
 }
 
-/* --- From outside --- */
+/* --- Public functions, and releasing the Lease --- */
 
 bool dc_kube_lease_held(const struct dc_kube_lease *l)
 {
@@ -319,7 +323,10 @@ static void on_release_read(void *arg, const struct dc_kube_reply *reply)
         on_released(l);
 }
 
-/* A conflict may be with our own last renewal, whose answer was not awaited. After any other failure it ends by itself. */
+/*
+ * Retry after a conflict, which may be with our own cancelled renewal. After any other failure,
+ * let the Lease expire.
+ */
 static void on_release_answer(void *arg, const struct dc_kube_reply *reply)
 {
     struct dc_kube_lease *l = arg;

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/lease.h - one leader at a time, by a Lease object.
+ * kube/lease.h - leader election with a Lease object.
  *
- * The protocol is that of client-go's leader election, and both can take part: the holder renews
- * renewTime; who finds the object unchanged for leaseDurationSeconds of its own clock takes it
- * over, with the resourceVersion as precondition. A holder that could not renew for two thirds of
- * the duration has lost it, before anybody else may have it: clocks are compared with themselves
- * only. Source: coordination.k8s.io/v1, Kubernetes API reference v1.36.
+ * The protocol is compatible with client-go's. The holder updates renewTime. A candidate that
+ * sees the Lease unchanged for leaseDurationSeconds takes it over, with the resourceVersion as
+ * a precondition. A holder that cannot renew for two thirds of the duration gives up, before
+ * anyone else can take over. Each process uses only its own clock, so skew does not matter.
+ *
+ * Source: coordination.k8s.io/v1, Kubernetes API reference v1.36.
  */
 #pragma once
 #include <stdbool.h>
@@ -19,42 +20,54 @@ struct dc_kube_lease;
 
 struct dc_kube_lease_spec {
     const char *ns, *name;
-    const char *holder; /* of no two processes the same; one that comes back goes on at once */
-    uint32_t
-        duration_ms;   /* whole seconds; 0: 15 s                                            */
-    uint32_t retry_ms; /* between two looks, or two renewals; 0: 2 s                        */
     /*
-     * Take it from who has it, who hears of that at the next renewal and stops. It counts as held from
-     * when that one has lost it by its own clock, too.
+     * Must be unique among running processes. A process that restarts with the same identity
+     * regains its Lease at once.
+     */
+    const char *holder;
+    uint32_t duration_ms; /* A whole number of seconds, or 0 for 15 s. */
+    uint32_t retry_ms;    /* Interval between polls or renewals, or 0 for 2 s. */
+    /*
+     * Take the Lease from its holder, which notices at its next renewal and stops.
+     * dc_kube_lease_held() stays false until that holder's term must have expired.
      */
     bool takes_over;
-    /* It is ours now. transitions: how often it has changed hands, a fencing number. */
+    /*
+     * Called when we acquire the Lease. `transitions` counts the changes of holder, and serves
+     * as a fencing token.
+     */
     void (*acquired)(void *arg, int64_t transitions);
-    /* It was ours and is not any more: stop at once, and do not go on in this process. */
+    /*
+     * Called when we lose the Lease. The process must stop working immediately, and must not
+     * resume.
+     */
     void (*lost)(void *arg, const struct dc_err *err);
-    /* Optional. Another one has it: for the log, once for each holder. "": nobody. */
+    /* Optional, for logging. Called once for each other process that holds the Lease. */
     void (*follows)(void *arg, const char *holder);
     /*
-     * Optional. It can be neither read nor written now: for the log, once until it can again. What can
-     * pass by itself is told when it has lasted for duration_ms.
+     * Optional, for logging. Called once per outage if the Lease cannot be read or written.
+     * Transient errors are reported only after they have lasted for `duration_ms`.
      */
     void (*trouble)(void *arg, const struct dc_err *err);
     void *arg;
 };
 
-/* kube must outlive it. Strings are copied. Callbacks come on the loop's thread, never from here. */
+/*
+ * Join the leader election. `kube` must outlive the result, and strings are copied. Callbacks
+ * run on the event loop's thread, never inside this call.
+ */
 int dc_kube_lease_new(struct dc_kube *kube, const struct dc_kube_lease_spec *spec,
                       struct dc_kube_lease **ret, struct dc_err *err);
 /*
- * Whether it is ours at this moment: to be asked before work, since a process that was stopped for
- * a while finds out late.
+ * Whether we hold the Lease right now. Check this before doing work, because a process that was
+ * suspended gets the `lost` callback late.
  */
 bool dc_kube_lease_held(const struct dc_kube_lease *lease);
 /*
- * Give it back, so that the next one need not wait for its end: done() comes when the server has
- * answered, or after timeout_ms. No other callback comes any more.
+ * Release the Lease, so that the next leader need not wait for it to expire. `done` is called
+ * after the response or after `timeout_ms`. No other callbacks follow.
  */
 void dc_kube_lease_release(struct dc_kube_lease *lease, uint32_t timeout_ms,
                            void (*done)(void *arg), void *arg);
-/* What was not released ends by itself. NULL is allowed. */
+/* Free `lease`, which may be NULL. A Lease that was not released simply expires. */
 void dc_kube_lease_free(struct dc_kube_lease *lease);

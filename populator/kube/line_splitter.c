@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/line_splitter.c - split a stream at its newlines; no byte is looked at twice. */
+/* kube/line_splitter.c - splits a stream at newlines, scanning each byte only once. */
 #include "kube/line_splitter.h"
 
 #include <string.h>
 
-/* A buffer that a burst has made larger is given back once it is read. */
+/* A buffer that has grown beyond this size is freed once it has been consumed. */
 #define KEPT_MAX (128u * 1024)
 
 enum dc_kube_lines_add dc_kube_lines_add(struct dc_kube_lines *l, const void *data, size_t len)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/line_splitter.h - bytes in, lines out: what a watch sends. */
+/* kube/line_splitter.h - splits a watch's byte stream into lines. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -8,24 +8,24 @@
 
 struct dc_kube_lines {
     struct dc_buf buf;
-    size_t at;      /* bytes of buf that have been given out */
-    size_t scanned; /* bytes from at without a newline       */
+    size_t at;      /* Bytes of `buf` that have already been returned. */
+    size_t scanned; /* Bytes after `at` that are known to contain no newline. */
 };
 
 #define DC_KUBE_LINES(max_bytes) ((struct dc_kube_lines){.buf = DC_BUF(max_bytes)})
 
 enum dc_kube_lines_add { DC_KUBE_LINES_TAKEN, DC_KUBE_LINES_FULL, DC_KUBE_LINES_NO_MEMORY };
 
-/* Take all len bytes or none of them. */
+/* Append either all `len` bytes or none of them. */
 enum dc_kube_lines_add dc_kube_lines_add(struct dc_kube_lines *l, const void *data, size_t len);
 
 /*
- * The next whole line, without its newline; NULL: there is none yet. Valid until the next call
- * with l. Not NUL-terminated.
+ * Return the next complete line, without a newline or NUL, or NULL if there is none yet. It is
+ * valid until the next call on `l`.
  */
 const char *dc_kube_lines_next(struct dc_kube_lines *l, size_t *ret_len);
 
-/* What has no newline yet. */
+/* Return the buffered bytes that have not been returned as lines. */
 const char *dc_kube_lines_rest(const struct dc_kube_lines *l, size_t *ret_len);
 
 void dc_kube_lines_reset(struct dc_kube_lines *l);

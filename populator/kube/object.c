@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/object.c - names, owners and the frame of Kubernetes objects. */
+/* kube/object.c - helpers for the names and owner references of Kubernetes objects. */
 #include "kube/object.h"
 
 #include <string.h>

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/object_store.c - see object_store.h. */
+/*
+ * kube/object_store.c - hash tables of cached objects, stored as trees or as compressed text.
+ */
 #include "kube/object_store.h"
 
 #include <assert.h>
@@ -11,9 +13,9 @@
 #include "decant/log.h"
 
 #define BUCKETS  16
-#define TEXT_MAX (16 * DC_MIB) /* an object has 1.5 MiB at most, and its JSON is larger */
+#define TEXT_MAX (16 * DC_MIB) /* An object is at most 1.5 MiB in etcd, but larger as JSON. */
 
-/* --- Shelves --- */
+/* --- Creating and freeing a store --- */
 
 int dc_kube_store_init(struct dc_kube_store *s, const char *api_version, const char *kind,
                        struct dc_err *err)
@@ -41,7 +43,7 @@ int dc_kube_store_pack(struct dc_kube_store *s, unsigned warm, struct dc_err *er
     return 0;
 }
 
-/* The tree of the one that is in the ring's next place goes. */
+/* Evict the parsed tree in the ring's next slot. */
 static void warm_forget(struct dc_kube_store *s)
 {
     struct dc_kube_item *item = s->warm[s->warm_next];
@@ -70,7 +72,7 @@ void dc_kube_store_done(struct dc_kube_store *s)
     *s = (struct dc_kube_store){0};
 }
 
-/* --- By name, by UID --- */
+/* --- Hash tables by name and by UID --- */
 
 static bool key_is(const char *key, const char *ns, const char *name)
 {
@@ -122,7 +124,7 @@ static void buckets_add(struct dc_kube_store *s, struct dc_kube_item *item)
     *uid = item;
 }
 
-/* Without memory the buckets only become longer. */
+/* Double the hash tables. If memory runs out, the chains just get longer. */
 static void buckets_grow(struct dc_kube_store *s)
 {
     size_t n = s->buckets * 2;
@@ -193,7 +195,7 @@ void dc_kube_item_drop(struct dc_kube_item *item)
     free(item);
 }
 
-/* Items of a list come without apiVersion and kind, and in a text they are not needed. */
+/* Set apiVersion and kind, which both list items and the stored text omit. */
 static bool name_kind(const struct dc_kube_store *s, json_t *object)
 {
     return json_object_set(object, "apiVersion", s->api_version) == 0 &&
@@ -203,7 +205,7 @@ static bool name_kind(const struct dc_kube_store *s, json_t *object)
 static char *text_of(struct dc_kube_store *s, json_t *object,
                      const struct dc_kube_own_values *own)
 {
-    (void)json_object_del(object, "apiVersion"); /* may be absent */
+    (void)json_object_del(object, "apiVersion");
     (void)json_object_del(object, "kind");
     char *text = dc_json_text(object);
     if (text)
@@ -281,7 +283,7 @@ static json_t *unpack_item(const struct dc_kube_item *item)
     return tree;
 }
 
-/* Takes tree. */
+/* Attach `tree` to the item, taking ownership, and evict the oldest cached tree. */
 static void warm_keep(struct dc_kube_item *item, json_t *tree)
 {
     struct dc_kube_store *s = item->store;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/object_store.h - objects, found by namespace and name or by UID; for kube/cache.c.
+ * kube/object_store.h - the hash tables behind kube/cache.c, which find objects by name or UID.
  *
- * An object is a tree, or packed: its JSON text with codes for the keys, about a tenth of the tree, which is made
- * again when somebody asks. The last so made are kept for a while.
+ * An object is stored either as a parsed tree or "packed", as compressed JSON text of about a
+ * tenth of the size. Packed objects are parsed on demand, and the most recent trees are kept.
  */
 #pragma once
 #include <stdbool.h>
@@ -16,68 +16,87 @@
 
 struct dc_kube_store;
 
-/* Owned by who made it and by the shelf that it stands on: see dc_kube_item_drop(). */
+/* A stored object. Its creator and the store each hold a reference; see dc_kube_item_drop(). */
 struct dc_kube_item {
     struct dc_kube_store *store;
-    struct dc_kube_item *next, *prev;          /* on the shelf, in the order of their coming  */
-    struct dc_kube_item *same_name, *same_uid; /* the next in the same bucket                 */
-    struct dc_kube_item *listed_next, *was;    /* the cache's, while it takes in a list       */
-    json_t *tree;                              /* NULL: packed, and nobody has asked of late  */
-    uint64_t name_hash, uid_hash, listed;      /* listed: the cache's                         */
+    struct dc_kube_item *next, *prev; /* List of the store's items, in insertion order. */
+    struct dc_kube_item *same_name, *same_uid; /* Hash chains of the name and UID tables. */
+    /*
+     * Used by the cache while it loads a list: a queue link, and the item that this one
+     * replaces.
+     */
+    struct dc_kube_item *listed_next, *was;
+    json_t *tree; /* The parsed object, or NULL if it is currently stored only as text. */
+    /* `listed` is the sequence number of the last list that contained the item. */
+    uint64_t name_hash, uid_hash, listed;
     uint32_t refs;
-    uint32_t name_at, uid_at, version_at, text_at; /* where in key */
-    char key[]; /* "namespace/name", UID, version, text        */
+    uint32_t name_at, uid_at, version_at, text_at; /* Offsets into `key`. */
+    char key[]; /* NUL-separated "namespace/name", UID, resourceVersion and compressed text. */
 };
 
 struct dc_kube_store {
-    json_t *api_version, *kind; /* one string each, shared by all objects */
+    json_t *api_version, *kind; /* JSON strings that all objects share. */
     struct dc_kube_item *first, *last;
-    struct dc_kube_item **by_name, **by_uid; /* buckets                                      */
-    size_t buckets, count;                   /* buckets: a power of two                      */
-    unsigned warm_max, warm_next;            /* warm_max 0: not packed                       */
-    struct dc_kube_item **warm;              /* packed ones with a tree, in a ring           */
-    json_t *shown;                           /* by dc_kube_item_show()                       */
-    bool (*stays_unpacked)(const json_t *object); /* NULL: none does */
-    struct dc_kube_text_codes codes;              /* of the packed ones */
+    struct dc_kube_item **by_name, **by_uid; /* Hash tables. */
+    size_t buckets, count;                   /* `buckets` is a power of two. */
+    /* Size of the `warm` ring (0 if objects are not stored as text), and its next slot. */
+    unsigned warm_max, warm_next;
+    /* Ring of the items that were most recently parsed from text. */
+    struct dc_kube_item **warm;
+    json_t *shown; /* The temporary tree that dc_kube_item_show() last returned. */
+    /* Optional. Selects objects that always stay parsed. */
+    bool (*stays_unpacked)(const json_t *object);
+    struct dc_kube_text_codes codes; /* Dictionary for compressing the objects' text. */
 };
 
 int dc_kube_store_init(struct dc_kube_store *s, const char *api_version, const char *kind,
                        struct dc_err *err);
-void dc_kube_store_done(struct dc_kube_store *s); /* Zeroes are allowed */
-/* From now on objects are packed, and the last `warm` trees, 4 at least, are kept. Once, while empty. */
+/* Free the store's contents. `s` may be zeroed. */
+void dc_kube_store_done(struct dc_kube_store *s);
+/*
+ * Store objects as text, and keep the last `warm` (at least 4) parsed trees. Call at most once,
+ * while the store is empty.
+ */
 int dc_kube_store_pack(struct dc_kube_store *s, unsigned warm, struct dc_err *err);
 
-/* NULL: not there. */
+/* Return the item with this namespace and name, or NULL. */
 struct dc_kube_item *dc_kube_store_find(const struct dc_kube_store *s, const char *ns,
                                         const char *name);
-/* The one that has the name of `as`, which is not on it; NULL: none. */
+/* Return the stored item with the same namespace and name as `as`, or NULL. */
 struct dc_kube_item *dc_kube_store_find_same(const struct dc_kube_store *s,
                                              const struct dc_kube_item *as);
 struct dc_kube_item *dc_kube_store_find_uid(const struct dc_kube_store *s, const char *uid);
 
-/* One reference, the caller's. object is kept, or packed. DC_CORRUPT: no name or no UID. */
+/*
+ * Create an item that references `object` or holds its text. The caller owns the only
+ * reference. Fails with DC_CORRUPT if the object has no name or UID.
+ */
 int dc_kube_item_new(struct dc_kube_store *s, json_t *object, struct dc_kube_item **ret,
                      struct dc_err *err);
-/* Give a reference back; NULL is allowed. */
+/* Release a reference. `item` may be NULL. */
 void dc_kube_item_drop(struct dc_kube_item *item);
 static inline void dc_kube_item_drop_at(struct dc_kube_item **item)
 {
     dc_kube_item_drop(*item);
 }
 
-/* The shelf takes a reference of its own; no item of that name may be there. */
+/* Add an item, taking a new reference. The store must not have an item of that name. */
 void dc_kube_store_add(struct dc_kube_store *s, struct dc_kube_item *item);
-/* ... and gives it back. */
+/* Remove an item, and release the store's reference. */
 void dc_kube_store_remove(struct dc_kube_store *s, struct dc_kube_item *item);
 
 /*
- * Borrowed, of a packed one until `warm` others have been asked for. Never NULL: an object that
- * there is no memory for must not look deleted, so then the program ends, to be started anew.
+ * Return the item's borrowed tree. One that was parsed from text is valid until `warm_max`
+ * others have been parsed. Aborts if out of memory, because NULL would make the object look
+ * deleted.
  */
 json_t *dc_kube_item_tree(struct dc_kube_item *item);
-/* The same for a walk over all: of a packed one only until the next is shown. */
+/*
+ * Like dc_kube_item_tree(), but for iteration: it evicts no cached trees, and the result is
+ * valid only until the next call.
+ */
 json_t *dc_kube_item_show(struct dc_kube_item *item);
-/* Somebody has just made its tree: keep that for a while. */
+/* Cache a tree that the caller already has for this item, to avoid parsing it again soon. */
 void dc_kube_item_warm(struct dc_kube_item *item, json_t *tree);
 
 const char *dc_kube_item_uid(const struct dc_kube_item *item);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/parse_object.c - see parse_object.h.
+ * kube/parse_object.c - removes managedFields from JSON text before parsing it.
  *
- * Making a tree costs ten times what skipping the same text does. Inside a string, such as a manifest in
- * an annotation, the name that is looked for has a backslash before its last quote.
+ * Skipping text is ten times faster than parsing it. The search cannot match inside a string,
+ * such as a manifest in an annotation, because quotes are escaped there.
  */
 #include "kube/parse_object.h"
 
@@ -15,12 +15,15 @@
 #define FIELDS "\"managedFields\":["
 
 /*
- * Fields of a claim that the API server may drop after it has noted who set them: what is left of
- * managedFields are the names of these.
+ * The names to keep from managedFields. The API server may drop these PVC fields after it has
+ * recorded that they were set.
  */
 static const char *const kept[] = {"\"f:dataSource\"", "\"f:dataSourceRef\""};
 
-/* The names that are kept of managedFields, in less room than they have there; how much it is. */
+/*
+ * Write those names in `kept` that occur between `inside` and `close`. Returns the number of
+ * bytes written, which is less than the input.
+ */
 static size_t keep_names(const char *inside, const char *close, char *ret)
 {
     size_t n = 0;
@@ -38,7 +41,10 @@ static size_t keep_names(const char *inside, const char *close, char *ret)
     return n;
 }
 
-/* ret has room for all of text. Answers how much it is. */
+/*
+ * Copy `text` to `ret`, which must be as large, with managedFields reduced. Returns the new
+ * length.
+ */
 static size_t leave_out(const char *text, size_t len, char *ret)
 {
     const char *end = text + len, *at;
@@ -49,7 +55,7 @@ static size_t leave_out(const char *text, size_t len, char *ret)
         const struct dc_span array = dc_span_first(inside - 1, (size_t)(end - inside) + 1);
 
         if (!array.at)
-            break; /* cut off: the parser says so */
+            break; /* The text is truncated, which the parser will report. */
         const char *close = array.at + array.len - 1;
         memcpy(ret + n, text, (size_t)(inside - text));
         n += (size_t)(inside - text);

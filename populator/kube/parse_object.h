@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/parse_object.h - JSON from the API server, without what nobody here reads. For this room. */
+/* kube/parse_object.h - parses API responses without their managedFields. Internal to kube/. */
 #pragma once
 #include "base/text/json.h"
 
 /*
- * Like dc_json_parse(), but without metadata.managedFields, which is half of most objects: in its
- * place are "f:dataSource" and "f:dataSourceRef", if somebody has set these fields.
+ * Like dc_json_parse(), but skip metadata.managedFields, which is half of most objects. That
+ * array keeps only the strings "f:dataSource" and "f:dataSourceRef", if those fields were set.
  */
 int dc_kube_parse(const char *text, size_t len, json_t **ret, struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/patch.c - builders of JSON Patches. */
+/* kube/patch.c - builds JSON Patches. */
 #include "kube/patch.h"
 
 #include <stdarg.h>
@@ -8,7 +8,7 @@
 #include "base/text/buf.h"
 #include "base/text/json.h"
 
-#define POINTER_MAX_BYTES 4096 /* annotation keys have at most 317 bytes */
+#define POINTER_MAX_BYTES 4096 /* Annotation keys are at most 317 bytes long. */
 
 struct dc_kube_patch dc_kube_patch(void)
 {
@@ -93,7 +93,7 @@ json_t *dc_kube_patch_whole_status(const json_t *object, json_t *status)
     return p.failed ? NULL : json_incref(p.ops);
 }
 
-/* Where in metadata.finalizers it stands; -1: nowhere. */
+/* Return the finalizer's index in metadata.finalizers, or -1. */
 static int finalizer_index(const json_t *object, const char *finalizer)
 {
     json_t *list = dc_json_at(object, "metadata.finalizers"), *item;
@@ -119,8 +119,8 @@ bool dc_kube_patch_finalizer_add(struct dc_kube_patch *p, const json_t *object,
     if (finalizer_index(object, finalizer) >= 0)
         return false;
     /*
-     * The list may not be written by add "-" where there is none, nor its absence be
-     * tested.
+     * JSON Patch can neither append to a missing list nor test that it is missing, so test the
+     * resourceVersion in that case.
      */
     dc_kube_patch_test_identity(p, object, !json_is_array(list));
     if (json_is_array(list)) {
@@ -155,7 +155,7 @@ bool dc_kube_patch_finalizers_remove(struct dc_kube_patch *p, const json_t *obje
     json_t *list = dc_json_at(object, "metadata.finalizers");
     bool found = false;
 
-    /* From the end, as each one that goes moves those behind it. */
+    /* Go backwards, because each removal shifts the later indexes. */
     for (size_t i = json_array_size(list); i-- > 0;) {
         if (!is_one_of(json_array_get(list, i), finalizers))
             continue;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/patch.h - JSON Patch (RFC 6902) with `test`: change an object only if it is what we
- * think.
+ * kube/patch.h - builds JSON Patches (RFC 6902), with `test` operations as preconditions.
  *
  *     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
  *     dc_kube_patch_test(&p, json_string(uid), "spec", "claimRef", "uid");
@@ -10,7 +9,7 @@
  *     if (dc_kube_patch_check(&p, err) != 0) return -1;
  *     request.body = p.ops;
  *
- * A failed `test` comes back as DC_KUBE_CONFLICT.
+ * A request whose `test` fails returns DC_KUBE_CONFLICT.
  */
 #pragma once
 #include <stdbool.h>
@@ -20,21 +19,21 @@
 #include "decant/err.h"
 
 struct dc_kube_patch {
-    json_t *ops; /* array, owned; the body of the request        */
-    bool failed; /* out of memory, or a value was NULL: see check */
+    json_t *ops; /* The owned array of operations, which is the request body. */
+    bool failed; /* Memory ran out or a value was NULL; see dc_kube_patch_check(). */
 };
 
 struct dc_kube_patch dc_kube_patch(void);
 void dc_kube_patch_done(struct dc_kube_patch *p);
-/* DC_NO_MEMORY when anything before failed. */
+/* Fail with DC_NO_MEMORY if any operation could not be added. */
 int dc_kube_patch_check(const struct dc_kube_patch *p, struct dc_err *err);
-/* The same, and *ret is the body of the request, now the caller's. */
+/* Like dc_kube_patch_check(), but also pass ownership of the request body to *ret. */
 int dc_kube_patch_take(struct dc_kube_patch *p, json_t **ret, struct dc_err *err);
 
 /*
- * The path is given as its keys, unescaped, ended by NULL (RFC 6901 escaping is done here; "-"
- * as the last key of add appends to an array). value is stolen, on failure too; NULL marks the
- * patch as failed, except for remove, which takes none.
+ * Append an operation. The path is a NULL-terminated list of keys, which are escaped here (RFC
+ * 6901); a final "-" appends to an array. `value` is consumed even on failure. A NULL value
+ * marks the patch as failed, except for "remove".
  */
 void dc_kube_patch_op(struct dc_kube_patch *p, const char *op, json_t *value, ...)
     __attribute__((sentinel));
@@ -47,22 +46,21 @@ void dc_kube_patch_op(struct dc_kube_patch *p, const char *op, json_t *value, ..
 #define dc_kube_patch_remove(p, ...) dc_kube_patch_op((p), "remove", NULL, __VA_ARGS__, NULL)
 
 /*
- * Add `test` of metadata.uid, and of metadata.resourceVersion when version is true, as object
- * has.
+ * Require that the UID, and if `version` is set also the resourceVersion, are the same as in
+ * `object`.
  */
 void dc_kube_patch_test_identity(struct dc_kube_patch *p, const json_t *object, bool version);
 
 /*
- * The body of a request that writes the status of object as a whole, so that what status lacks goes. It holds
- * for object's UID only. status is borrowed. NULL: out of memory, or status is NULL.
+ * Return a patch that replaces the object's entire status, provided that its UID is unchanged.
+ * `status` is borrowed. Returns NULL if `status` is NULL or memory runs out.
  */
 json_t *dc_kube_patch_whole_status(const json_t *object, json_t *status);
 
 /*
- * Put a finalizer on object, or take off those that are named. The patch holds only while the UID and the
- * whole list of finalizers are as in object; where object has no list at all, its
- * resourceVersion must be the same instead. False when there is nothing to do (it is there
- * already, or none of them is), and the patch is untouched.
+ * Append operations that add or remove finalizers. They require that the UID and the finalizer
+ * list are the same as in `object`, or the resourceVersion if there is no list. Return false,
+ * leaving the patch unchanged, if there is nothing to do.
  */
 bool dc_kube_patch_finalizer_add(struct dc_kube_patch *p, const json_t *object,
                                  const char *finalizer);

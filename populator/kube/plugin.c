@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/plugin.c - see plugin.h. When to run it again: client-go v0.36, plugin/pkg/client/auth/exec, which
- * does so when the time that it has given is over, and when the server answers 401.
+ * kube/plugin.c - reruns a credential plugin on expiry or after a 401, like
+ * plugin/pkg/client/auth/exec in client-go v0.36.
  */
 #include "kube/plugin.h"
 
@@ -15,14 +15,14 @@
 struct dc_kube_plugin {
     char *dir;
     json_t *exec, *cluster;
-    struct dc_kube_config now; /* of the last run, when that was not the first */
-    bool again;                /* there was a second one                       */
-    int64_t expires_ms;        /* wall time; 0: they last                      */
+    struct dc_kube_config now; /* The credentials from the latest refresh, if any. */
+    bool again;                /* The credentials have been refreshed at least once. */
+    int64_t expires_ms;        /* Wall-clock expiry time, or 0 for never. */
     uint64_t ran_ns;
     bool distrusted;
 };
 
-/* All that dc_kube_exec() sets. */
+/* Free the fields that dc_kube_exec() sets. */
 static void drop_credentials(struct dc_kube_config *c)
 {
     dc_secret_free(&c->token);

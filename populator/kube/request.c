@@ -12,7 +12,7 @@
 #include "kube/status.h"
 
 #define LIST_LIMIT 500
-#define QUERY_MAX  (16 * DC_KIB) /* continue tokens have some hundred bytes */
+#define QUERY_MAX  (16 * DC_KIB) /* Continue tokens are a few hundred bytes long. */
 
 static const struct {
     const char *method, *content_type;
@@ -85,7 +85,10 @@ static int build_path(struct dc_kube_wire *wire, const struct dc_kube_request *r
     return wire->path ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "request");
 }
 
-/* DeleteOptions, meta/v1. The API server ignores the query of a delete that has a body. */
+/*
+ * Build meta/v1 DeleteOptions. The API server ignores the query parameters of a DELETE that has
+ * a body.
+ */
 static json_t *delete_options(const struct dc_kube_request *r)
 {
     static const char *const policies[] = {[DC_KUBE_BACKGROUND] = "Background",
@@ -145,7 +148,7 @@ int dc_kube_wire_build(const struct dc_kube_request *request, const char *manage
 
 void dc_kube_wire_done(struct dc_kube_wire *wire)
 {
-    dc_secret_free(&wire->body); /* it may be a Secret */
+    dc_secret_free(&wire->body); /* The body may be a Secret. */
     free(wire->path);
 }
 

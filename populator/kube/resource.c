@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/resource.c - the table of resources, and paths that a name cannot leave. */
+/* kube/resource.c - the table of API resources, and safe construction of their paths. */
 #include "kube/resource.h"
 
 #include <stdio.h>
@@ -8,8 +8,8 @@
 #include "base/num.h"
 #include "base/text/buf.h"
 
-#define PATH_MAX_BYTES \
-    4096 /* two names of 253 bytes, all of them percent-encoded, and the rest */
+/* Enough for a path with two fully percent-encoded names of 253 bytes. */
+#define PATH_MAX_BYTES 4096
 
 static const struct dc_kube_resource resources[] = {
 #define X(name, group_, version_, plural_, kind_, namespaced_)                       \
@@ -38,8 +38,8 @@ char *dc_kube_escape(const char *s)
 }
 
 /*
- * The API server refuses these itself (apimachinery, IsValidPathSegmentName), but a proxy in
- * front of it may resolve them first.
+ * The API server rejects such names too (IsValidPathSegmentName in apimachinery), but a proxy
+ * in front of it may normalise the path first.
  */
 bool dc_kube_is_name(const char *s)
 {

@@ -5,17 +5,19 @@
 
 #include "decant/err.h"
 
-#define DC_KUBE_GROUP       "populator.cdi.kubevirt.io"
-#define DC_SNAPSHOT_GROUP   "snapshot.storage.k8s.io"
-#define DC_GROUP_SNAPSHOTS  "groupsnapshot.storage.k8s.io" /* v1: external-snapshotter 8.6 */
+#define DC_KUBE_GROUP     "populator.cdi.kubevirt.io"
+#define DC_SNAPSHOT_GROUP "snapshot.storage.k8s.io"
+/* This group has version v1 as of external-snapshotter 8.6. */
+#define DC_GROUP_SNAPSHOTS  "groupsnapshot.storage.k8s.io"
 #define DC_PROTECTION_GROUP "protection.decant.dev"
 #define DC_KUBEVIRT_GROUP   "kubevirt.io"
 
 /*
- * enum name, group ("" is the core group), version, plural, kind, namespaced. Kubernetes API
- * reference, v1.36. Events are those of the core group: they are the same objects as those
- * of events.k8s.io, but count, firstTimestamp and lastTimestamp, which kubectl prints, may
- * be written.
+ * Columns: enum suffix, API group ("" for core), version, plural, kind, namespaced. Source:
+ * Kubernetes API reference v1.36.
+ *
+ * Events use the core group instead of events.k8s.io, because there we may write count,
+ * firstTimestamp and lastTimestamp, which kubectl prints.
  */
 #define DC_KUBE_RESOURCES(X)                                                                   \
     X(PVC, "", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", true)                  \
@@ -76,7 +78,7 @@
     X(VIRTUALMACHINE, DC_KUBEVIRT_GROUP, "v1", "virtualmachines", "VirtualMachine", true)      \
     X(MACHINEINSTANCE, DC_KUBEVIRT_GROUP, "v1", "virtualmachineinstances",                     \
       "VirtualMachineInstance", true)                                                          \
-    /* The same, for what KubeVirt does with one that runs: freeze, unfreeze. */               \
+    /* KubeVirt's subresources of a running VM, such as freeze and unfreeze. */                \
     X(RUNNINGMACHINE, "subresources." DC_KUBEVIRT_GROUP, "v1", "virtualmachineinstances",      \
       "VirtualMachineInstance", true)                                                          \
     X(VMEXPORT, "export." DC_KUBEVIRT_GROUP, "v1beta1", "virtualmachineexports",               \
@@ -101,41 +103,46 @@ enum dc_kube_kind {
 #undef X
 };
 
-#define DC_KUBE_KINDS (DC_KUBE_CDI + 1) /* how many there are */
+#define DC_KUBE_KINDS (DC_KUBE_CDI + 1) /* Number of kinds. */
 
 struct dc_kube_resource {
     const char *group, *version, *plural;
-    const char *kind;        /* "PersistentVolumeClaim"                              */
-    const char *api_version; /* "v1", "storage.k8s.io/v1": the field of the objects  */
+    const char *kind;        /* Such as "PersistentVolumeClaim". */
+    const char *api_version; /* The objects' apiVersion, such as "v1" or "storage.k8s.io/v1". */
     bool namespaced;
 };
 
-/* Static, never NULL. */
+/* Return the static description of a kind. Never returns NULL. */
 const struct dc_kube_resource *dc_kube_resource(enum dc_kube_kind kind);
 
 #define DC_CRD_NAME_SIZE 128
-/* Of the CustomResourceDefinition, if the kind has one. Answers ret. */
+/* Write the kind's CRD name, PLURAL.GROUP, to `ret`, and return `ret`. */
 const char *dc_kube_crd_name(enum dc_kube_kind kind, char ret[DC_CRD_NAME_SIZE]);
 
-/* What a request is about. Strings are borrowed by the call that takes it. */
+/* Identifies the object or collection of a request. Strings are borrowed. */
 struct dc_kube_ref {
     enum dc_kube_kind kind;
-    const char *ns;          /* NULL: cluster-scoped, or a list of all namespaces        */
-    const char *name;        /* NULL: the collection                                     */
-    const char *subresource; /* "status"; NULL: the object itself. Needs a name          */
+    const char *ns;   /* NULL for a cluster-scoped kind, or to list all namespaces. */
+    const char *name; /* NULL for the collection. */
+    /* Such as "status", or NULL for the object itself. Requires `name`. */
+    const char *subresource;
 };
 
 /*
- * "/api/v1/namespaces/NS/persistentvolumeclaims/NAME/status". *ret is the caller's to
- * free(). Names often come from what a user wrote: a namespace or name that could leave its
- * place in the path ("..", "a/b", "%2f", "") is DC_BAD_INPUT, and what is left is
- * percent-encoded. Also DC_BAD_INPUT: a namespace for a cluster-scoped kind, a name without
- * one for a namespaced kind.
+ * Build a path such as "/api/v1/namespaces/NS/persistentvolumeclaims/NAME/status". The caller
+ * frees *ret.
+ *
+ * Names often come from users, so they are percent-encoded, and those that could escape their
+ * path segment ("..", "a/b", "%2f", "") fail with DC_BAD_INPUT. So does a namespace for a
+ * cluster-scoped kind, or a name without a namespace for a namespaced kind.
  */
 int dc_kube_path(const struct dc_kube_ref *ref, char **ret, struct dc_err *err);
 
-/* Whether a text can be a name or a namespace in a path. */
+/* Whether the string is safe to use as a name or namespace in a path. */
 bool dc_kube_is_name(const char *s);
 
-/* Percent-encode all but unreserved characters (RFC 3986 section 2.3); NULL: out of memory. */
+/*
+ * Return a copy with all but unreserved characters percent-encoded (RFC 3986, section 2.3), or
+ * NULL if out of memory.
+ */
 char *dc_kube_escape(const char *s);

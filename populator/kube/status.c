@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/status.c - answers of the API server: what they mean, and words for a person. */
+/*
+ * kube/status.c - classifies the API server's responses, and builds error messages from them.
+ */
 #include "kube/status.h"
 
 #include <stdio.h>
@@ -41,9 +43,9 @@ const char *dc_kube_answer_name(enum dc_kube_answer answer)
 }
 
 /*
- * A JSON Patch whose test fails, or whose path is missing, is answered with 422 Invalid and
- * nothing else to tell it by: the object's own validation names kind and causes in details,
- * the patch has none. apiserver/pkg/endpoints/handlers/patch.go, applyJSPatch, v1.36.
+ * Whether a JSON Patch failed a `test` or used a missing path. That gives 422 like a validation
+ * error, but without a kind or causes in the details. See applyJSPatch in
+ * apiserver/pkg/endpoints/handlers/patch.go, v1.36.
  */
 static bool is_failed_test(const struct dc_kube_asked *asked, int http, const json_t *body)
 {
@@ -102,7 +104,7 @@ static enum dc_err_kind kind_of(enum dc_kube_answer answer, int http)
     return http == 504 ? DC_TIMEOUT : DC_UNAVAILABLE;
 }
 
-#define TARGET_MAX 400 /* of "plural/subresource namespace/name", for a text */
+#define TARGET_MAX 400 /* Buffer size for "plural/subresource namespace/name" in a message. */
 
 static void target_text(const struct dc_kube_ref *ref, char ret[TARGET_MAX])
 {
@@ -116,8 +118,11 @@ static void target_text(const struct dc_kube_ref *ref, char ret[TARGET_MAX])
         ret[len - 1] = '\0';
 }
 
-#define TEXT_MAX \
-    200 /* of what a proxy or an aggregated API server says: it may be a whole page */
+/*
+ * Bytes to quote of an error from a proxy or aggregated API server, which may be a whole web
+ * page.
+ */
+#define TEXT_MAX 200
 
 json_t *dc_kube_status_of_text(const char *text, size_t len)
 {
@@ -135,11 +140,17 @@ json_t *dc_kube_status_of_text(const char *text, size_t len)
 
 bool dc_kube_status_wants_role(const json_t *body)
 {
-    /* Not our text: the API server has one reason, Forbidden, for roles and for admission. */
+    /*
+     * Not our text: the API server uses the reason Forbidden for both RBAC and admission, so
+     * match its message.
+     */
     const char *message = dc_json_text_or_empty(body, "message");
     const char *user = strstr(message, "User \"");
 
-    /* For claims, the policy of deploy/rbac/admission-classes.yaml asks in place of RBAC. */
+    /*
+     * For PVCs, the policy in deploy/rbac/admission-classes.yaml checks the role instead of
+     * RBAC.
+     */
     return (user && strstr(user, "\" cannot ")) ||
            strstr(message, "decant-controller needs the role");
 }
@@ -179,7 +190,7 @@ int dc_kube_status_fail(const struct dc_kube_asked *asked, int http, const json_
         message = "no reason given";
     if (answer == DC_KUBE_DENIED)
         return fail_denied(asked, http, target, body, message, err);
-    /* The kind itself is unknown: then the Status has no name. */
+    /* A 404 whose Status has no name means that the kind itself is unknown. */
     if (answer == DC_KUBE_NOT_FOUND && !dc_json_str(body, "details.name"))
         return dc_fail(err, DC_NOT_FOUND, 0, "%s %s: the API server has no %s in %s%s: %s",
                        asked->verb, target, r->plural, r->api_version,

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/status.h - what an answer of the API server means: pure, for the client and watches. */
+/*
+ * kube/status.h - classifies the API server's responses, for the client and for watches. Does
+ * no I/O.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -8,29 +11,34 @@
 #include "decant/err.h"
 #include "kube/client.h"
 
-/* What was asked, for the text. */
+/* A summary of the request, for classifying its response and for error messages. */
 struct dc_kube_asked {
-    const char
-        *verb; /* of RBAC: "get", "list", "watch", "create", "update", "patch", "delete" */
+    const char *verb; /* The RBAC verb, such as "get", "watch" or "update". */
     struct dc_kube_ref ref;
     bool json_patch;
 };
 
 const char *dc_kube_verb_name(enum dc_kube_verb verb);
 
-/* http: the status code; body: the Status object, or NULL when it is none. */
+/* Classify a response by its HTTP status and its Status object, which may be NULL. */
 enum dc_kube_answer dc_kube_status_answer(const struct dc_kube_asked *asked, int http,
                                           const json_t *body);
 
-/* For dc_kube_status_fail(): a Status whose message is the beginning of an answer that is no JSON. NULL: it has no text. */
+/*
+ * Wrap the start of a non-JSON response in a Status, for dc_kube_status_fail(). Returns NULL if
+ * it has no printable text.
+ */
 json_t *dc_kube_status_of_text(const char *text, size_t len);
 
-/* Fill *err with kind and text for an answer that is not DC_KUBE_DONE; returns -1. */
+/* Set `err` for an unsuccessful response. Returns -1. */
 int dc_kube_status_fail(const struct dc_kube_asked *asked, int http, const json_t *body,
                         struct dc_err *err);
 
-/* Of an answer with 403: whether a Role would help. Quotas and admission plugins answer so, too. */
+/*
+ * Whether a 403 was caused by a missing RBAC permission, and not by a quota or another
+ * admission check.
+ */
 bool dc_kube_status_wants_role(const json_t *body);
 
-/* The server says that it has not done it and that we may try again. */
+/* Whether the server did not process the request and invites a retry. */
 bool dc_kube_status_again(int http, uint32_t retry_after_s);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/text_codes.c - see text_codes.h.
+ * kube/text_codes.c - dictionary compression of JSON text.
  *
- * A code of two bytes stands for a string with its quotes, and for a key also with its colon. A code of one byte stands for
- * one of the object's own values, between its quotes. Each begins with a control character, which compact JSON never has
- * (RFC 8259, section 7).
+ * A two-byte code stands for a string with its quotes, plus the colon if it is a key. A
+ * one-byte code between quotes stands for the object's name, UID or version. Each code starts
+ * with a control character, which never occurs in compact JSON (RFC 8259, section 7).
  */
 #include "kube/text_codes.h"
 
@@ -17,8 +17,9 @@
 #define OWN_BYTES    "\21\22\23"
 #define SECOND_BYTES 128u
 #define CODES        ((sizeof FIRST_BYTES - 1) * SECOND_BYTES)
-#define VALUES_MAX   256u /* they are without number, and must leave codes for keys */
-#define STRING_MAX   128u
+/* Limit the codes for values, which are unbounded in number, to leave room for keys. */
+#define VALUES_MAX 256u
+#define STRING_MAX 128u
 
 void dc_kube_text_codes_done(struct dc_kube_text_codes *c)
 {
@@ -27,7 +28,10 @@ void dc_kube_text_codes_done(struct dc_kube_text_codes *c)
     *c = (struct dc_kube_text_codes){0};
 }
 
-/* One with a digit is mostly a time, a UID or a numbered name, which few objects share. */
+/*
+ * Whether other objects may share this value. One with a digit is usually a timestamp, a UID or
+ * a numbered name.
+ */
 static bool may_recur(const char *value, size_t len)
 {
     for (size_t i = 0; i < len; i++)
@@ -36,7 +40,7 @@ static bool may_recur(const char *value, size_t len)
     return true;
 }
 
-/* CODES: it has none. */
+/* Return the string's code, assigning one if possible. Returns CODES if it gets none. */
 static size_t find_code(struct dc_kube_text_codes *c, const char *string, size_t len)
 {
     const json_t *known = json_object_getn(c->codes, string, len);
@@ -50,12 +54,15 @@ static size_t find_code(struct dc_kube_text_codes *c, const char *string, size_t
         json_array_append_new(c->strings, json_stringn(string, len)) != 0)
         return CODES;
     c->n_values += is_value;
-    (void)json_object_setn_new(c->codes, string, len,
-                               json_integer((json_int_t)next)); /* or it gets another */
+    /* If this fails, the string just gets a second code later. */
+    (void)json_object_setn_new(c->codes, string, len, json_integer((json_int_t)next));
     return next;
 }
 
-/* The code for a string with its quotes; 0: it is none of them. */
+/*
+ * Return the one-byte code if the quoted string is the object's name, UID or version, or else
+ * 0.
+ */
 static char find_own_code(const struct dc_kube_own_values *own, const char *string, size_t len)
 {
     for (size_t i = 0; len > 2 && i < DC_LEN(own->texts); i++)
@@ -64,7 +71,7 @@ static char find_own_code(const struct dc_kube_own_values *own, const char *stri
     return '\0';
 }
 
-/* With both quotes, and the colon of a key. */
+/* Return the length of a JSON string, including its quotes and a key's colon. */
 static size_t string_length(const char *string)
 {
     size_t n = 1;
@@ -106,7 +113,7 @@ void dc_kube_text_encode(struct dc_kube_text_codes *c, const struct dc_kube_own_
     *to = '\0';
 }
 
-/* Answers the length; to NULL: only that. */
+/* Decompress `text` into `to`, and return the length. If `to` is NULL, only measure it. */
 static size_t expand_codes(const struct dc_kube_text_codes *c,
                            const struct dc_kube_own_values *own, const char *text, char *to)
 {

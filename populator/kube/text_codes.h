@@ -1,29 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/text_codes.h - JSON text with a byte or two in the place of each string that is known anyway.
+ * kube/text_codes.h - compresses JSON text by replacing known strings with codes of one or two
+ * bytes.
  *
- * Objects of one kind have the same keys, and many values in common, such as finalizers and the names of drivers. With the
- * object's own names, these are three quarters of its text.
+ * Objects of one kind share their keys and many values, such as finalizers and driver names.
+ * Together with an object's own name, UID and version, these make up three quarters of its
+ * text.
  */
 #pragma once
 #include "base/text/json.h"
 
-/* The strings that have a code: those that came first. Zero-initialise. */
+/* The dictionary, which assigns codes to the first strings that it sees. Zero-initialise it. */
 struct dc_kube_text_codes {
-    json_t *codes;   /* by string */
-    json_t *strings; /* by code */
-    size_t n_values; /* of them; the others are keys */
+    json_t *codes;   /* Maps each string to its code. */
+    json_t *strings; /* The strings, indexed by code. */
+    size_t n_values; /* How many of the strings are JSON values instead of keys. */
 };
 
-/* Values that whoever keeps a text has beside it: the object's name, UID and version. */
+/*
+ * The object's name, UID and resourceVersion, which the caller stores separately from the text.
+ */
 struct dc_kube_own_values {
     const char *texts[3];
 };
 
 void dc_kube_text_codes_done(struct dc_kube_text_codes *c);
-/* text: as dc_json_text() makes it; shortened in place. Without memory, it stays longer. */
+/*
+ * Compress `text`, the output of dc_json_text(), in place. If memory runs out, it is only
+ * compressed less.
+ */
 void dc_kube_text_encode(struct dc_kube_text_codes *c, const struct dc_kube_own_values *own,
                          char *text);
-/* The text as it was, from malloc; NULL: out of memory. own: as it was for encoding. */
+/*
+ * Return the decompressed text, which the caller frees, or NULL if out of memory. `own` must be
+ * the same as for encoding.
+ */
 char *dc_kube_text_decode(const struct dc_kube_text_codes *c,
                           const struct dc_kube_own_values *own, const char *text);

@@ -13,7 +13,7 @@
 #include "decant/cleanup.h"
 #include "kube/file.h"
 
-#define TOKEN_MAX_BYTES (64 * 1024) /* a service account's has 1 to 2 KiB */
+#define TOKEN_MAX_BYTES (64 * 1024) /* A ServiceAccount token is 1 to 2 KiB long. */
 
 int dc_kube_token_init(struct dc_kube_token *t, const char *path, const char *fixed,
                        struct dc_err *err)
@@ -72,7 +72,7 @@ int dc_kube_token_refresh(struct dc_kube_token *t, struct dc_err *err)
         (void)read_token(t, &now, &why);
 
     if (why.kind == DC_OK || t->text)
-        return 0; /* ignoring why: the token at hand is as good as it gets */
+        return 0; /* After an error, keep using the previous token. */
     *err = why;
     return -1;
 }
@@ -82,7 +82,7 @@ void dc_kube_token_distrust(struct dc_kube_token *t)
     t->file = (struct stat){0};
 }
 
-/* NULL: it is no JSON Web Token. */
+/* Return the claims of a JWT, or NULL if the token is not one. */
 static json_t *read_claims(const char *token)
 {
     const char *dot = token ? strchr(token, '.') : NULL;

@@ -14,10 +14,16 @@
 #include "net/proxy.h"
 
 #define HEADERS_MAX 13
-/* Requests share one connection, which outlives their timeouts. */
+/*
+ * Close a connection whose peer has been dead this long. Request timeouts do not close the
+ * shared connection.
+ */
 #define DEAD_SERVER_S 30
 
-/* As in client-go, the name counts for TLS alone. */
+/*
+ * Apply tls-server-name. As in client-go, it affects only TLS, not the address or the Host
+ * header.
+ */
 static int rename_server(struct dc_kube_transport *t, struct dc_err *err)
 {
     const char *name = t->config->server_name, *server = t->config->server;
@@ -38,7 +44,10 @@ static int rename_server(struct dc_kube_transport *t, struct dc_err *err)
     return 0;
 }
 
-/* As Go's net/http: the environment's proxy is not for this machine, and a SOCKS proxy resolves names. */
+/*
+ * Choose the proxy as Go's net/http does: one from the environment is not used for localhost,
+ * and a SOCKS proxy resolves host names itself.
+ */
 static int choose_proxy(struct dc_kube_transport *t, struct dc_err *err)
 {
     DC_AUTO(dc_proxies_done) struct dc_proxies proxies = {0};
@@ -57,7 +66,7 @@ static int choose_proxy(struct dc_kube_transport *t, struct dc_err *err)
         t->proxied = true;
         return dc_http_route(t->http, &route, err) == 0 ? 0 : dc_wrap(err, "proxy-url");
     }
-    /* By the server's own host: requests may go under another name. */
+    /* Match against the server's real host, since request URLs may use tls-server-name. */
     if (dc_url_parse(t->config->server, &url, err) != 0 ||
         dc_proxies_take(&route, &proxies, err) != 0)
         return -1;
@@ -135,7 +144,8 @@ int dc_kube_transport_send(struct dc_kube_transport *t, const struct dc_kube_sen
         .insecure = c->insecure,
         .total_timeout_ms = send->total_timeout_ms,
         .dead_peer_s = DEAD_SERVER_S,
-        .large_body = send->upgrade != NULL, /* HTTP/1.1, on a connection of its own */
+        /* An upgrade needs HTTP/1.1 and its own connection. */
+        .large_body = send->upgrade != NULL,
     };
     return dc_http_start(t->http, &spec, events, ret, err);
 }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/transport.h - one HTTP request to the API server: address, TLS, token. For this room. */
+/*
+ * kube/transport.h - sends an HTTP request to the API server, with TLS settings and
+ * credentials. Internal to kube/.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -13,12 +16,15 @@
 struct dc_kube;
 
 struct dc_kube_transport {
-    struct dc_loop *loop;                /* borrowed */
-    const struct dc_kube_config *config; /* borrowed */
+    struct dc_loop *loop;                /* Borrowed. */
+    const struct dc_kube_config *config; /* Borrowed. */
     struct dc_http *http;
     struct dc_kube_token token;
-    char *user_agent; /* a whole header line */
-    /* With a server_name: the server's URL under that name, where it really is, and its header line Host. Else NULL. */
+    char *user_agent; /* A complete header line. */
+    /*
+     * Set only with tls-server-name: the URL with that name as its host, the real address to
+     * connect to, and the Host header.
+     */
     char *named_server, *connect_to, *host;
     bool proxied;
 };
@@ -26,13 +32,19 @@ struct dc_kube_transport {
 int dc_kube_transport_init(struct dc_kube_transport *t, struct dc_loop *loop,
                            const struct dc_kube_config *config, const char *name,
                            struct dc_err *err);
-/* Cancels what runs, without callbacks. */
+/* Free the transport, and cancel pending requests without callbacks. */
 void dc_kube_transport_done(struct dc_kube_transport *t);
 
 #define DC_KUBE_ACCEPT "Accept: application/json"
-/* KubeVirt's freeze and unfreeze declare no media type, and answer 406 without the wildcard (pkg/virt-api/api.go). */
+/*
+ * KubeVirt's freeze and unfreeze declare no media type, and return 406 without the wildcard
+ * (pkg/virt-api/api.go).
+ */
 #define DC_KUBE_ACCEPT_ANY "Accept: application/json, */*"
-/* Only the metadata: of one object, of a watch; and of a list. */
+/*
+ * Accept headers that request only metadata: the first for an object or a watch, the second for
+ * a list.
+ */
 #define DC_KUBE_ACCEPT_META \
     "Accept: application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1"
 #define DC_KUBE_ACCEPT_META_LIST \
@@ -40,25 +52,25 @@ void dc_kube_transport_done(struct dc_kube_transport *t);
 
 struct dc_kube_send {
     const char *method;
-    const char *path;         /* and query; begins with '/'                               */
-    const char *accept;       /* a whole header line                                       */
-    const char *content_type; /* NULL: no body                                             */
+    const char *path;         /* Starts with '/', and includes the query. */
+    const char *accept;       /* A complete Accept header line. */
+    const char *content_type; /* NULL if there is no body. */
     const char *body;
-    uint32_t total_timeout_ms; /* 0: none */
-    const char *const
-        *upgrade; /* header lines that ask for another protocol, NULL-terminated; NULL: none */
+    uint32_t total_timeout_ms; /* 0 for no limit. */
+    /* NULL-terminated header lines for a protocol upgrade, or NULL. */
+    const char *const *upgrade;
 };
 
-/* Refreshes the token first. See dc_http_start() for the rest. */
+/* Refresh the credentials, and start the request with dc_http_start(). */
 int dc_kube_transport_send(struct dc_kube_transport *t, const struct dc_kube_send *send,
                            const struct dc_http_events *events, struct dc_http_req **ret,
                            struct dc_err *err);
 
-/* Of a client; implemented beside it. */
+/* Return a client's transport. Defined in kube/client.c. */
 struct dc_kube_transport *dc_kube_transport_of(struct dc_kube *kube);
 
 /*
- * Waits between tries, from 100 ms to 5 s: an API server that restarts is back within
- * seconds.
+ * Return the backoff before a retry, from 100 ms up to 5 s. A restarting API server is back
+ * within seconds.
  */
 uint64_t dc_kube_wait_ms(unsigned attempt);

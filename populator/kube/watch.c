@@ -1,34 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/watch.c - list, then watch, for ever.
+ * kube/watch.c - the list-and-watch state machine.
  *
- *     LIST --(last page)--> STREAM --(ended)--> CHECK --(same history)--> STREAM
- *       |                      |                  |
- *       |                      +--(410, ...)------+--(gone back)--> LIST
- *       +--(failed)--> REST <--+------------------+  and back after a while
+ *     WATCH_LIST: load all pages, then stream
+ *     WATCH_STREAM: apply events until the watch ends, then check
+ *     WATCH_CHECK: stream again, or list if the resourceVersion went back
+ *     WATCH_REST: back off after a failure, then list or check
  *
- * A list asks for the newest state (no resourceVersion), so that a cache never goes back in
- * time behind one of several API servers; its pages continue the same state. Bytes of a
- * watch are gathered in the HTTP callback and read in a timer's, where requests may be
- * started and ended.
+ * A list has no resourceVersion, so it returns the newest state even if one of several API
+ * servers lags. Watch data is buffered in the HTTP callback and processed from a timer, where
+ * requests may be started and cancelled.
  *
- * A watch from a resourceVersion that the server has not reached yet is silent until it has: no
- * event, no bookmark, no error (apiserver/pkg/storage/cacher/cache_watcher.go, process()). So it
- * is after etcd was restored from a backup. Therefore a watch goes on only after a list of one
- * object has said that the newest resourceVersion is not below its own.
+ * After an etcd restore, a watch from a resourceVersion that the server has not reached stays
+ * silent, without even an error (process() in apiserver/pkg/storage/cacher/cache_watcher.go).
+ * So a watch resumes only after a one-object list shows that the server's version is not older
+ * than ours.
  *
- * What goes wrong, and what is done:
- *     connection refused, cut, 5xx, 429    again after a while, from the last resourceVersion
- *     no answer for AWAY_MS                list again: a restored etcd may have caught up
- *     nothing comes for stall_ms           again at once; told if there was no answer
- *     410, as a status or as an event      list again
- *     410 in the middle of a list          go on with the token that comes with it, see list_done()
- *     a list takes over LONG_LIST_MS       watch beside it, so that the server still has the events
- *     the resourceVersion went back        list again, and tell all objects as changed
- *     an event that is no JSON, too long   list again: nobody knows what it would have said
- *     an event without name or UID         skipped and told
- *     refused three times in a row         list again
- *     403 after the kind was withdrawn     wait for the kind, and tell nobody
+ * Failures are handled as follows:
+ *
+ *     connection error, 5xx, 429        back off, then resume from the last resourceVersion
+ *     no response for AWAY_MS           relist, since a restored etcd may have caught up
+ *     silence for stall_ms              reopen; report it if there was no response at all
+ *     410 as a status or an event       relist
+ *     410 during a list                 continue with its new token; see list_done()
+ *     a list exceeds LONG_LIST_MS       open the watch early, before its events expire
+ *     the resourceVersion went back     relist, and report all objects as changed
+ *     an invalid or oversized event     relist, since its content is unknown
+ *     an event without a name or UID    skip and report it
+ *     three refused watches in a row    relist
+ *     403 after the CRD was deleted     wait silently for the CRD
  */
 #include "kube/watch.h"
 
@@ -43,13 +43,18 @@
 #include "kube/watch_priv.h"
 
 #define STALL_MS        100000
-#define LIST_TIMEOUT_MS 60000 /* one page */
-#define ABSENT_S        10    /* until an optional kind is asked for again */
-#define ANNOUNCED_S     3600  /* the same, where somebody will tell that it has come */
-#define AWAY_MS         10000 /* a leader gives up its Lease after that time, too */
-#define PAGE            500   /* objects; as many as client-go asks for */
+#define LIST_TIMEOUT_MS 60000 /* Timeout for one page. */
+#define ABSENT_S        10    /* Interval for polling a kind whose CRD is missing. */
+/* Polling interval if the caller will tell us when the missing CRD appears. */
+#define ANNOUNCED_S 3600
+/* Relist after an outage this long. A leader gives up its Lease after the same time. */
+#define AWAY_MS 10000
+#define PAGE    500 /* Objects per page, as in client-go. */
 
-/* The server aims to keep 75 s of events (apiserver, DefaultEventFreshDuration). */
+/*
+ * Open the watch early if a list takes this long. The server aims to keep only 75 s of events
+ * (DefaultEventFreshDuration in apiserver).
+ */
 #define LONG_LIST_MS 15000
 
 static void list_start(struct dc_kube_watch *w, const char *page);
@@ -117,7 +122,7 @@ static void rest_fired(struct dc_loop_timer *t)
     dc_kube_watch_enter(w, w->after_rest);
 }
 
-/* --- LIST --- */
+/* --- Listing --- */
 
 int dc_kube_watch_version(struct dc_kube_watch *w, const json_t *object, struct dc_err *err)
 {
@@ -133,15 +138,18 @@ int dc_kube_watch_version(struct dc_kube_watch *w, const json_t *object, struct 
     return 0;
 }
 
-/* Whether the server has less than it had: it lost what was written since. */
+/*
+ * Whether the list's resourceVersion is older than one already seen, which means that the
+ * server has lost writes.
+ */
 static bool has_gone_back(const struct dc_kube_watch *w, const json_t *list)
 {
     return dc_kube_is_older(dc_json_str(list, "metadata.resourceVersion"), w->version);
 }
 
 /*
- * The watch begins where the first page was read. Later pages are of the same state, or of a
- * newer one (see list_done()): then the watch brings what was missed between the two.
+ * Record the first page's resourceVersion as the start of the watch. If later pages are from a
+ * newer state (see list_done()), the watch supplies the changes in between.
  */
 static int take_version(struct dc_kube_watch *w, const json_t *list, struct dc_err *err)
 {
@@ -159,7 +167,9 @@ static int take_version(struct dc_kube_watch *w, const json_t *list, struct dc_e
     return dc_kube_watch_version(w, list, err);
 }
 
-/* Kubernetes 1.30.3 leaves `items` out of empty lists of admission policies and their bindings. */
+/*
+ * Kubernetes 1.30.3 leaves `items` out of empty lists of admission policies and their bindings.
+ */
 static bool is_list(const struct dc_kube_watch *w, const json_t *body)
 {
     const json_t *items = json_object_get(body, "items");
@@ -171,7 +181,10 @@ static bool is_list(const struct dc_kube_watch *w, const json_t *body)
     return strncmp(said, kind, strlen(kind)) == 0 && strcmp(said + strlen(kind), "List") == 0;
 }
 
-/* One page. *ret_page: the next one (borrowed from the reply), NULL after the last. */
+/*
+ * Load one page into the cache. *ret_page is the continue token, borrowed from the reply, or
+ * NULL after the last page.
+ */
 static int take_page(struct dc_kube_watch *w, const struct dc_kube_reply *reply,
                      const char **ret_page, struct dc_err *err)
 {
@@ -262,7 +275,7 @@ static void await_kind(struct dc_kube_watch *w)
     w->after_rest = WATCH_LIST;
 }
 
-/* No such kind: as if there were no objects of it. */
+/* Treat a kind that the cluster does not serve as an empty list. */
 static void list_absent(struct dc_kube_watch *w)
 {
     set_absent(w, true);
@@ -272,8 +285,8 @@ static void list_absent(struct dc_kube_watch *w)
 }
 
 /*
- * Another try has larger pages after one that took too long, and smaller ones after an answer that
- * was too large, or cut.
+ * Adjust the page size for the next attempt: larger if the list expired, and smaller if a
+ * response was oversized or truncated.
  */
 static void fit_pages(struct dc_kube_watch *w, const struct dc_kube_reply *reply)
 {
@@ -286,9 +299,10 @@ static void fit_pages(struct dc_kube_watch *w, const struct dc_kube_reply *reply
 }
 
 /*
- * etcd forgets old states after some minutes. A page that comes later is refused with 410 and a
- * token for the rest of the list as it is now (apiserver/pkg/storage/etcd3/store.go). All objects at
- * once could be more than an answer may have.
+ * Handle one page of a list. etcd compacts old revisions after a few minutes, and the next page
+ * then gets 410 with a token for the rest of the current state
+ * (apiserver/pkg/storage/etcd3/store.go). Use that token, since an unpaginated list could
+ * exceed the response size limit.
  */
 static void list_done(void *arg, const struct dc_kube_reply *reply)
 {
@@ -302,7 +316,8 @@ static void list_done(void *arg, const struct dc_kube_reply *reply)
         return;
     }
     if (w->withdrawn && reply->answer == DC_KUBE_DENIED) {
-        await_kind(w); /* a refusal says nothing about objects: the cache stays */
+        /* Keep the cache, since denied access does not mean that objects are gone. */
+        await_kind(w);
         dc_kube_watch_enter(w, WATCH_REST);
         return;
     }
@@ -315,7 +330,7 @@ static void list_done(void *arg, const struct dc_kube_reply *reply)
     }
     if (reply->answer == DC_KUBE_EXPIRED && !w->expired) {
         page = dc_json_text_or_empty(reply->body, "metadata.continue");
-        w->expired = true; /* twice without a page between: begin again */
+        w->expired = true; /* A second 410 in a row restarts the list. */
         if (*page) {
             list_start(w, page);
             return;
@@ -343,7 +358,7 @@ static void list_start(struct dc_kube_watch *w, const char *page)
         dc_kube_read_items(w->call, &w->reader);
 }
 
-/* --- CHECK --- */
+/* --- Checking the resourceVersion before resuming --- */
 
 static void check_done(void *arg, const struct dc_kube_reply *reply)
 {
@@ -354,7 +369,7 @@ static void check_done(void *arg, const struct dc_kube_reply *reply)
     if (reply->answer == DC_KUBE_UNKNOWN)
         dc_kube_watch_rest(w, WATCH_CHECK, &reply->err);
     else if (reply->answer != DC_KUBE_DONE || away || has_gone_back(w, reply->body))
-        dc_kube_watch_enter(w, WATCH_LIST); /* which says what is wrong */
+        dc_kube_watch_enter(w, WATCH_LIST); /* The list reports any error. */
     else
         dc_kube_watch_enter(w, WATCH_STREAM);
 }
@@ -370,7 +385,7 @@ static void check_start(struct dc_kube_watch *w)
         dc_kube_watch_rest(w, WATCH_CHECK, &err);
 }
 
-/* --- From outside --- */
+/* --- Public functions --- */
 
 static int copy_text(const char *s, char **ret, const char **ret_field, struct dc_err *err)
 {
@@ -401,7 +416,7 @@ static int set_up(struct dc_kube_watch *w, const struct dc_kube_watch_spec *spec
             0 ||
         copy_text(spec->field_selector, &w->field_selector, &w->list.field_selector, err) != 0)
         return -1;
-    /* Only to refuse now what could never work. */
+    /* Build the path only to reject an invalid namespace early. */
     if (dc_kube_path(&w->list.ref, &path, err) != 0)
         return -1;
     if (dc_kube_cache_new(spec->kind, spec->trim, &cache_events, &w->cache, err) != 0)
@@ -483,14 +498,20 @@ void dc_kube_watch_withdraw(struct dc_kube_watch *w)
     w->withdrawn = w->optional && w->synced;
 }
 
-/* A list that is under way may be older than the answer, and would take the object for deleted. */
+/*
+ * Whether API responses may update the cache directly. Not during a list, which may predate the
+ * response and would treat the object as deleted.
+ */
 static bool takes_answers(const struct dc_kube_watch *w)
 {
     return w->synced && !w->absent && w->state != WATCH_LIST && !w->ns && !w->label_selector &&
            !w->field_selector && !w->list.metadata_only;
 }
 
-/* Only what the watch has yet to come to: what it has passed may have been deleted since. */
+/*
+ * Accept only versions that the watch has not reached yet. An older one may have been deleted
+ * since.
+ */
 void dc_kube_watch_learn(struct dc_kube_watch *w, json_t *object)
 {
     struct dc_err ignored = {0};
@@ -504,8 +525,9 @@ void dc_kube_watch_learn(struct dc_kube_watch *w, json_t *object)
         (void)dc_kube_reader_apply(&w->reader, object, &kept, &ignored);
     else
         kept = w->trims ? json_deep_copy(object) : json_incref(object);
+    /* On failure, the watch event updates the cache later. */
     if (kept)
-        (void)dc_kube_cache_put(w->cache, kept, &ignored); /* else the watch brings it */
+        (void)dc_kube_cache_put(w->cache, kept, &ignored);
 }
 
 bool dc_kube_watch_learn_gone(struct dc_kube_watch *w, const char *uid)

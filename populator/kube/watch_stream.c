@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/watch_stream.c - one open watch: from its first byte to what its end means. */
+/*
+ * kube/watch_stream.c - reads the events of one watch request, and decides what to do when it
+ * ends.
+ */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,17 +16,19 @@
 #include "kube/status.h"
 #include "kube/watch_priv.h"
 
-#define EVENT_MAX      (8 * DC_MIB)  /* an object has 1.5 MiB at most, and its JSON is larger */
-#define REFUSAL_MAX    (64 * DC_KIB) /* of a Status */
-#define WATCH_MIN_S    240u          /* the server ends a watch after this, ...               */
-#define WATCH_JITTER_S 240u          /* ... and up to so much, lest all end at the same time  */
-#define SHORT_MS       1000          /* a watch that ends sooner has failed, whatever it says */
-#define LIST_AFTER     3u            /* refused watches in a row */
+/* An object is at most 1.5 MiB in etcd, but larger as JSON. */
+#define EVENT_MAX      (8 * DC_MIB)
+#define REFUSAL_MAX    (64 * DC_KIB) /* Maximum size of an error response. */
+#define WATCH_MIN_S    240u          /* Minimum timeoutSeconds of a watch request. */
+#define WATCH_JITTER_S 240u /* Random extra time, so that not all watches end at once. */
+/* A watch that ends sooner counts as failed, even without an error. */
+#define SHORT_MS   1000
+#define LIST_AFTER 3u /* Relist after this many refused watches in a row. */
 
-/* What is to happen after some bytes were read, or when a watch has ended. */
+/* The next step after reading some events, or after the watch has ended. */
 enum verdict { GO_ON, WATCH_AGAIN, LIST_AGAIN };
 
-/* The server ends the watch with a Status: 410, or some trouble of its own. */
+/* Handle an ERROR event, with which the server ends the watch: 410 Gone or another failure. */
 static enum verdict take_error(struct dc_kube_watch *w, const json_t *status,
                                struct dc_err *err)
 {
@@ -53,7 +58,9 @@ static int take_object(struct dc_kube_watch *w, const char *type, json_t *object
     return (deleted ? dc_kube_cache_drop : dc_kube_cache_put)(w->cache, object, err);
 }
 
-/* The event of an object of which the reader keeps nothing becomes a bookmark. */
+/*
+ * Parse one event. If the reader skips the object, return a bookmark with its resourceVersion.
+ */
 static int parse_event(const struct dc_kube_watch *w, const char *line, size_t len,
                        json_t **ret, struct dc_err *err)
 {
@@ -106,7 +113,7 @@ static enum verdict take_line(struct dc_kube_watch *w, const char *line, size_t 
     return GO_ON;
 }
 
-/* All whole lines, up to the one that ends the watch. */
+/* Process all complete lines, stopping at one that ends the watch. */
 static enum verdict read_lines(struct dc_kube_watch *w, struct dc_err *err)
 {
     enum verdict verdict = GO_ON;
@@ -114,7 +121,7 @@ static enum verdict read_lines(struct dc_kube_watch *w, struct dc_err *err)
     size_t len;
 
     if (w->status != 200)
-        return GO_ON; /* the body of a refusal: stream_refused() reads it */
+        return GO_ON; /* The body is an error, which stream_refused() reads. */
     while (verdict == GO_ON) {
         line = dc_kube_lines_next(&w->lines, &len);
         if (!line)
@@ -141,7 +148,10 @@ static uint64_t ms_since(uint64_t then_ns)
     return (dc_clock_ns() - then_ns) / DC_NS_PER_MS;
 }
 
-/* Beside a list, whose next page opens it again. Without the events that are lost, the list is of no use. */
+/*
+ * End a watch that was opened during a slow list; the next page reopens it. If events were
+ * lost, discard the list too.
+ */
 static void end_beside_list(struct dc_kube_watch *w, enum verdict verdict, struct dc_err *err)
 {
     dc_kube_stream_close(w);
@@ -154,7 +164,7 @@ static void end_beside_list(struct dc_kube_watch *w, enum verdict verdict, struc
     dc_kube_watch_abandon_list(w, err);
 }
 
-/* The watch is over: *err is DC_OK when the server ended it in order. */
+/* Choose the next state after a watch has ended. `err` is DC_OK if it ended normally. */
 static void stream_over(struct dc_kube_watch *w, enum verdict verdict, struct dc_err *err)
 {
     uint64_t lived_ms = w->status == 200 ? ms_since(w->opened_ns) : 0;
@@ -170,7 +180,7 @@ static void stream_over(struct dc_kube_watch *w, enum verdict verdict, struct dc
     if (lived_ms >= SHORT_MS)
         w->failures = 0;
     if (err->kind == DC_OK && (lived_ms >= SHORT_MS || (next == WATCH_LIST && !w->failures))) {
-        /* So that a server which says 410 every time is not asked without a rest. */
+        /* Count a relist as a failure, so that repeated 410s cause a backoff. */
         w->failures += next == WATCH_LIST;
         dc_kube_watch_enter(w, next);
         return;
@@ -182,12 +192,13 @@ static void stream_over(struct dc_kube_watch *w, enum verdict verdict, struct dc
     dc_kube_watch_rest(w, next, err);
 }
 
-/* The server answered the watch with something else than 200. */
+/* Handle a watch response with a status other than 200. */
 static enum verdict stream_refused(struct dc_kube_watch *w, struct dc_err *err)
 {
     const struct dc_kube_asked asked = {.verb = "watch", .ref = w->list.ref};
     dc_autojson json_t *status = NULL;
-    struct dc_err ignored = {0}; /* a proxy's answer in HTML: the code says enough */
+    /* A proxy may respond with HTML, in which case the status code is enough. */
+    struct dc_err ignored = {0};
     size_t len = 0;
     const char *text = dc_kube_lines_rest(&w->lines, &len);
 
@@ -275,9 +286,9 @@ static void read_fired(struct dc_loop_timer *t)
 }
 
 /*
- * Not even a bookmark came. A server sends none for a kind that nobody has written since it was
- * started, so this may be ordinary; or the other end is gone, or a middle box has forgotten us.
- * Watching again is cheap, and tells which. Trouble is only a watch without an answer.
+ * Reopen a watch that has not even sent a bookmark. That is normal for a kind without writes
+ * since the server started, but the connection may also be dead, and reopening is cheap. Report
+ * an error only if there was no response at all.
  */
 static void stall_fired(struct dc_loop_timer *t)
 {

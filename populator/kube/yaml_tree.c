@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * kube/yaml_tree.c - events of libyaml, one by one, into a JSON tree.
+ * kube/yaml_tree.c - builds a JSON tree from libyaml's events.
  *
- * Everything that makes YAML dangerous or surprising is refused, with its line: aliases (the
- * bombs), tags, merge keys by way of aliases, two documents, duplicate keys.
+ * Dangerous or surprising features are rejected with a line number: aliases (which allow
+ * expansion bombs and merge keys), tags, unexpected extra documents and duplicate keys.
  */
 #include "kube/yaml_tree.h"
 
@@ -20,12 +20,14 @@
 
 struct loader {
     yaml_parser_t parser;
-    json_t *open[DC_YAML_MAX_DEPTH]; /* owned; the collections around the next event       */
-    char *key[DC_YAML_MAX_DEPTH];    /* owned; of a mapping: the key that waits for a value */
+    json_t *open[DC_YAML_MAX_DEPTH]; /* Stack of unfinished mappings and sequences; owned. */
+    /* For each unfinished mapping, the key that awaits its value; owned. */
+    char *key[DC_YAML_MAX_DEPTH];
     int depth;
     int nodes, documents;
-    json_t *all;  /* borrowed; gets each document that is not empty. NULL: there is one */
-    json_t *root; /* owned; the finished document */
+    /* Borrowed array that collects the documents, or NULL if only one is allowed. */
+    json_t *all;
+    json_t *root; /* The finished document; owned. */
 };
 
 static void loader_done(struct loader *l)
@@ -52,7 +54,7 @@ static bool one_of(const char *s, const char *const *words)
     return false;
 }
 
-/* [-+]? [0-9]+, and for floats a '.', digits or an exponent. YAML 1.2.2 section 10.3.2. */
+/* Whether the string matches [-+]?[0-9]+, as in YAML 1.2.2, section 10.3.2. */
 static bool looks_integer(const char *s)
 {
     s += *s == '-' || *s == '+';
@@ -76,7 +78,10 @@ static bool looks_float(const char *s)
     return *s == '\0';
 }
 
-/* An unquoted scalar, by the core schema; octal and hexadecimal numbers stay strings. */
+/*
+ * Convert an unquoted scalar by the core schema, except that octal and hexadecimal numbers stay
+ * strings.
+ */
 static int plain_scalar(const yaml_event_t *ev, json_t **ret, struct dc_err *err)
 {
     static const char *const nulls[] = {"", "~", "null", "Null", "NULL", NULL};
@@ -96,7 +101,7 @@ static int plain_scalar(const yaml_event_t *ev, json_t **ret, struct dc_err *err
                            "number above 64 bits; quote it if it is a text");
         *ret = json_integer(n);
     } else if (looks_float(s)) {
-        *ret = json_real(strtod(s, NULL)); /* NULL for what no double holds */
+        *ret = json_real(strtod(s, NULL)); /* NULL if the value overflows a double. */
     } else {
         *ret = json_string(s);
     }
@@ -118,7 +123,7 @@ static int parse_scalar(const yaml_event_t *ev, json_t **ret, struct dc_err *err
     return 0;
 }
 
-/* A scalar where a mapping waits for a key. */
+/* Use a scalar as the next key of the current mapping. */
 static int take_key(struct loader *l, const yaml_event_t *ev, struct dc_err *err)
 {
     const char *s = (const char *)ev->data.scalar.value;
@@ -140,7 +145,7 @@ static bool wants_key(const struct loader *l)
     return l->depth > 0 && json_is_object(l->open[l->depth - 1]) && !l->key[l->depth - 1];
 }
 
-/* Put a finished value where it belongs. Steals v. */
+/* Add a finished value to its parent, or make it the root. Takes ownership of `v`. */
 static int place_value(struct loader *l, json_t *v, struct dc_err *err)
 {
     int top = l->depth - 1, rc = 0;
@@ -193,7 +198,10 @@ static int take_scalar(struct loader *l, const yaml_event_t *ev, struct dc_err *
 
     if (check_event(l, ev, ev->data.scalar.anchor, ev->data.scalar.tag, err) != 0)
         return -1;
-    /* Settings have none, but the objects of a backup have whatever users have put there. */
+    /*
+     * Allow NUL only in multi-document input, since the objects in a backup can contain
+     * anything. Configuration files never need it.
+     */
     if (!l->all && memchr(ev->data.scalar.value, 0, ev->data.scalar.length))
         return fail_at(&ev->start_mark, err, "NUL character");
     if (wants_key(l))

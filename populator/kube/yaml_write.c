@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* kube/yaml_write.c - see yaml_write.h. */
+/* kube/yaml_write.c - formats JSON as YAML with libyaml. */
 #include "kube/yaml_write.h"
 
 #include <ctype.h>
@@ -14,7 +14,10 @@ static int write_bytes(void *arg, unsigned char *data, size_t len)
     return dc_buf_add(arg, data, len);
 }
 
-/* Begins with a letter, has nothing with a meaning in it, and is no word of YAML 1.1. */
+/*
+ * Whether a string needs no quotes: it starts with a letter, has no special characters, and is
+ * not a YAML 1.1 keyword.
+ */
 static bool is_plain(const char *s)
 {
     static const char *const words[] = {"y",     "n",  "yes", "no",  "true",
@@ -84,16 +87,17 @@ static bool emit_array(yaml_emitter_t *e, const json_t *array)
     return yaml_sequence_end_event_initialize(&event) && yaml_emitter_emit(e, &event);
 }
 
-/* jansson reads no deeper than 2048. */
+/* The recursion is bounded, because jansson parses at most 2048 levels. */
 static bool emit_value(yaml_emitter_t *e, const json_t *value)
 {
     if (json_is_object(value))
         return emit_object(e, (json_t *)(uintptr_t)value);
     if (json_is_array(value))
         return emit_array(e, value);
+    /* The double-quoted style escapes the embedded NUL. */
     if (json_is_string(value) && strlen(json_string_value(value)) < json_string_length(value))
         return emit_bytes(e, json_string_value(value), json_string_length(value),
-                          YAML_DOUBLE_QUOTED_SCALAR_STYLE); /* which escapes the NUL */
+                          YAML_DOUBLE_QUOTED_SCALAR_STYLE);
     if (json_is_string(value))
         return emit_text(e, json_string_value(value));
     dc_autofree char *text = json_dumps(value, JSON_ENCODE_ANY);
