@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* controller/main.c - decant-controller: which controllers it consists of. */
+/* controller/main.c - main() of decant-controller, with the list of its controllers. */
 #include "cache/controller.h"
 #include "claims/controller.h"
 #include "datasources/datasources.h"

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/activity.c - sorts the reasons in an object's conditions by who has to act. */
+/*
+ * runtime/activity.c - classifies the reasons in an object's conditions by whether Decant or a
+ * user has to act.
+ */
 #include "runtime/activity.h"
 
 #include "base/num.h"
@@ -15,7 +18,7 @@ const enum dc_kube_kind dc_active_kinds[DC_ACTIVE_KINDS] = {
     DC_KUBE_IMPORT,          DC_KUBE_UPLOAD,     DC_KUBE_VOLUMEEXPORT, DC_KUBE_WORKLOADSNAPSHOT,
     DC_KUBE_WORKLOADRESTORE, DC_KUBE_DATAVOLUME, DC_KUBE_IMPORTCRON};
 
-/* Errors that Decant retries, and that the object's spec does not explain. */
+/* Reasons of errors that Decant retries, and that are not caused by the object's spec. */
 static const char *const faults[] = {"AgentLost",
                                      "AgentOutdated",
                                      "AgentRestarted",
@@ -55,8 +58,9 @@ static const char *const faults[] = {"AgentLost",
                                      "WorkerUnschedulable"};
 
 /*
- * The same for schedules and CDI's kinds, but only in the condition Stalled. A DataVolume has one
- * reason for typos and outages, so it is left to its PVC to be stuck.
+ * Further reasons of retried errors, for schedules and CDI's kinds. They count only in the
+ * Stalled condition. A DataVolume uses the same reason for typos and outages, so its PVC is
+ * reported as stuck instead.
  */
 static const char *const stalled_faults[] = {"DrillFailed",     "DrillOverdue", "ImportFailed",
                                              "LockNotExtended", "NoDigest",     "Outdated",
@@ -121,11 +125,17 @@ static struct dc_activity judge_population(const json_t *object, const json_t *p
     return a;
 }
 
-/* Each retry may remove Stalled for a moment, so the time is that of the condition that it repeats. */
+/*
+ * A retry may briefly remove Stalled, so take the time from the underlying condition with the
+ * same reason.
+ */
 static struct dc_activity judge_stalled(const json_t *object, const json_t *stalled)
 {
     struct dc_activity a = describe_condition(DC_STATE_PROGRESSING, stalled);
-    /* The conditions of CDI's kinds are also false while nothing is wrong. */
+    /*
+     * For CDI's kinds, use the time of Stalled itself: their other conditions are False even
+     * while nothing is wrong.
+     */
     const json_t *origin =
         HAS(faults, a.reason) ? find_condition(object, "reason", a.reason) : stalled;
 
@@ -142,7 +152,7 @@ static struct dc_activity judge_reconciling(const json_t *object, const json_t *
     struct dc_activity a = describe_condition(DC_STATE_PROGRESSING, reconciling);
     const int64_t since_ms = get_time_ms(reconciling, "lastTransitionTime");
 
-    /* Where there are only worker pods, an Import is not read until a PVC references it. */
+    /* In an installation without agents, an Import is not probed until a PVC references it. */
     if (needs_user(a.reason) ||
         dc_json_text_is(find_condition(object, "type", "Probed"), "reason", "NoAgent"))
         a.state = DC_STATE_WAITING;
@@ -153,7 +163,7 @@ static struct dc_activity judge_reconciling(const json_t *object, const json_t *
     return a;
 }
 
-/* A DataVolume has no condition Reconciling. */
+/* Classify a DataVolume by its phase, since it has no Reconciling condition. */
 static struct dc_activity judge_datavolume(const json_t *object)
 {
     static const char *const waiting[] = {"PendingPopulation", "UploadReady",

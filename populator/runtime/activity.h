@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/activity.h - whether an object is progressing, waiting for a user, or stuck. Pure.
+ * runtime/activity.h - classifies an object as progressing, waiting for a user, or stuck.
  *
- * Decant retries without limit, so a phase does not show the difference. The metrics, decant status
- * and decant doctor all derive it from the stored status with these functions.
+ * Decant retries without limit, so a phase does not show the difference. The metrics, decant
+ * status and decant doctor all derive it from the stored status with these pure functions.
  */
 #pragma once
 #include <stdint.h>
@@ -21,11 +21,12 @@ enum dc_state {
     DC_STATE_STUCK,
     DC_STATES
 };
-const char *dc_state_name(enum dc_state state); /* "stuck" */
+/* Return the state's lower-case name, such as "stuck". */
+const char *dc_state_name(enum dc_state state);
 
 struct dc_activity {
     enum dc_state state; /* Never STUCK, which depends on the time: see dc_state_at(). */
-    /* The wall time from which it counts as failing, or 0. It may be in the future. */
+    /* Wall-clock time from which the object counts as failing, or 0. May be in the future. */
     int64_t failing_ms;
     const char *reason, *message; /* Borrowed from the object. */
 };

@@ -1,36 +1,56 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/cache_names.h - the labels and annotations of the caches of Imports: see agents/cache_claim.h. */
+/*
+ * runtime/cache_names.h - the labels and annotations of the volume cache. See
+ * agents/cache_claim.h.
+ */
 #pragma once
 #include "runtime/names.h"
 
-/* Annotations of a DataVolume, for its Import; of a DataSource or DataImportCron, for the Clones of its image. */
-#define DC_NOTE_CACHE  DC_PREFIX "cache"  /* "true": they have a cache */
-#define DC_NOTE_SPARES DC_PREFIX "spares" /* ... with so many spares */
+/*
+ * Annotations that request caching: on a DataVolume for its Import, and on a DataSource or
+ * DataImportCron for Clones of its image.
+ */
+#define DC_NOTE_CACHE  DC_PREFIX "cache"  /* "true" enables the cache. */
+#define DC_NOTE_SPARES DC_PREFIX "spares" /* Number of pre-populated spare volumes. */
 
-/* Labels of a cache claim, beside DC_LABEL_CLAIM_NS, the namespace of the Import or Clone that it names. */
-#define DC_LABEL_CACHE         DC_PREFIX "cache"        /* "volume" or "spare" */
-#define DC_LABEL_CACHE_SOURCE  DC_PREFIX "cache-source" /* see struct dc_cache_key */
+/*
+ * Labels on the cache's PVCs. These also have DC_LABEL_CLAIM_NS, with the namespace of their
+ * Import or Clone.
+ */
+#define DC_LABEL_CACHE         DC_PREFIX "cache"        /* "volume" or "spare". */
+#define DC_LABEL_CACHE_SOURCE  DC_PREFIX "cache-source" /* See struct dc_cache_key. */
 #define DC_LABEL_CACHE_VERSION DC_PREFIX "cache-version"
 #define DC_LABEL_CACHE_SHAPE   DC_PREFIX "cache-shape"
-/* Of a spare: the name of the cached volume's claim. */
+/* Label on a spare PVC: the name of the cached PVC that it is cloned from. */
 #define DC_LABEL_SPARE_OF DC_PREFIX "spare-of"
-/* The same of a local copy. */
+/* Label on a copy of a cached PVC for other nodes: the name of the original. */
 #define DC_LABEL_COPY_OF DC_PREFIX "cache-copy-of"
-/* Of a hidden claim: that name, if its data comes from there or from a spare of it; the UID of that spare. */
+/*
+ * Labels on a temporary PVC that is populated from the cache: the name of the cached PVC, and
+ * the UID of the spare that it uses, if any.
+ */
 #define DC_LABEL_CACHED_IN DC_PREFIX "cached-in"
 #define DC_LABEL_SPARE     DC_PREFIX "spare"
 
-/* Annotations of a cache claim. Times are milliseconds since 1970. */
-#define DC_NOTE_CACHE_SEEN     DC_PREFIX "cache-seen" /* when the source had that version */
+/* Annotations on the cache's PVCs. Times are in milliseconds since the epoch. */
+/* When the source was seen to have the cached version. */
+#define DC_NOTE_CACHE_SEEN     DC_PREFIX "cache-seen"
 #define DC_NOTE_CACHE_ADMITTED DC_PREFIX "cache-admitted"
-#define DC_NOTE_CACHE_USED     DC_PREFIX "cache-used" /* or marked with a reason */
-#define DC_NOTE_CACHE_REASON   DC_PREFIX "cache-reason"
-#define DC_NOTE_CACHE_MESSAGE  DC_PREFIX "cache-message"
-/* Of a hidden claim that takes a spare: its PersistentVolume. */
+/* When the PVC was last used, or was given a failure reason. */
+#define DC_NOTE_CACHE_USED    DC_PREFIX "cache-used"
+#define DC_NOTE_CACHE_REASON  DC_PREFIX "cache-reason"
+#define DC_NOTE_CACHE_MESSAGE DC_PREFIX "cache-message"
+/* Annotation on a temporary PVC that takes over a spare: the name of the spare's PV. */
 #define DC_NOTE_SPARE_VOLUME DC_PREFIX "spare-volume"
-/* Of a cached volume, and of the hidden claim that fills it: FillStatus.content_sum. */
+/*
+ * Annotation on a cached volume and on the temporary PVC that populates it: the checksum from
+ * FillStatus.content_sum.
+ */
 #define DC_NOTE_CONTENT_SUM DC_PREFIX "content-sum"
-/* Of a volume that was made from a cached one: DC_NOTE_POPULATED is from the fill of that. */
+/*
+ * Annotation on a volume cloned from the cache: its digest in DC_NOTE_POPULATED was computed
+ * for the cached volume.
+ */
 #define DC_NOTE_INHERITED DC_PREFIX "digest-inherited"
 /* The reclaim policy that a PV had before we overrode it. */
 #define DC_NOTE_RECLAIM_POLICY DC_PREFIX "reclaim-policy"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/condition.c - see condition.h. */
+/* runtime/condition.c - builds a status condition, preserving unchanged timestamps. */
 #include "runtime/condition.h"
 
 json_t *dc_condition_make(const char *type, bool is, const char *reason, const char *message,

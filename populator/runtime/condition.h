@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/condition.h - conditions as the kinds of CDI have them. */
+/* runtime/condition.h - builds status conditions in the format of CDI's kinds. */
 #pragma once
 #include <stdbool.h>
 
 #include "base/text/json.h"
 
 /*
- * before: the conditions so far, or NULL; the times in them stay where nothing has changed. now: RFC 3339.
- * NULL: out of memory.
+ * Return a new condition, or NULL if out of memory. `before` is the previous array of
+ * conditions or NULL, whose timestamps are kept if nothing changed. `now` is an RFC 3339 time.
  */
 json_t *dc_condition_make(const char *type, bool is, const char *reason, const char *message,
                           const json_t *before, const char *now);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/crd_owner.c - see crd_owner.h. */
+/* runtime/crd_owner.c - decides from its labels whether a CRD belongs to Decant. */
 #include "runtime/crd_owner.h"
 
 #include <string.h>
@@ -15,8 +15,9 @@ static bool names_decant(const json_t *crd, const char *label)
 }
 
 /*
- * These labels stay when somebody's kubectl apply adds ours. CDI's operator sets the first on a CRD that it creates, and
- * the second on one that it takes over (controller-lifecycle-operator-sdk, pkg/sdk/reconciler). For KubeVirt's, see
+ * Whether CDI's or KubeVirt's operator manages the CRD. Their labels survive a kubectl apply
+ * that adds ours. CDI sets createVersion on CRDs that it creates, and updateVersion on those
+ * that it adopts (controller-lifecycle-operator-sdk, pkg/sdk/reconciler). For KubeVirt, see
  * pkg/virt-operator/resource/generate/components/crds.go.
  */
 static bool has_operator(const json_t *crd)
@@ -37,7 +38,7 @@ bool dc_is_our_crd(enum dc_kube_kind kind, const json_t *crd)
 
     if (strcmp(group, DC_KUBE_GROUP) == 0 || strcmp(group, DC_PROTECTION_GROUP) == 0)
         return true;
-    /* The CRDs of version 0.2.0 and earlier have only part-of. */
+    /* CRDs from version 0.2.0 and earlier have only the part-of label. */
     return !has_operator(crd) && (names_decant(crd, DC_LABEL_SERVED_BY) ||
                                   names_decant(crd, "app.kubernetes.io/part-of"));
 }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/features.h - the parts of Decant that an installation can leave out, with their roles. */
+/*
+ * runtime/features.h - the parts of Decant that an installation can leave out, with their
+ * roles.
+ */
 #pragma once
 #include "kube/resource.h"
 

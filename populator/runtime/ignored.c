@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/ignored.c - see ignored.h. */
+/* runtime/ignored.c - builds the list of settings that Decant ignores. */
 #include "runtime/ignored.h"
 
 #include <stdio.h>
@@ -15,7 +15,10 @@ bool dc_is_set(const json_t *value)
            json_array_size(value) > 0 || json_object_size(value) > 0;
 }
 
-/* Whole or not at all: users write the names, and half a character is no JSON. */
+/*
+ * Never truncate an item. Names come from users, and a partial UTF-8 character is invalid in
+ * JSON.
+ */
 void dc_ignored_add(struct dc_ignored *all, const char *prefix, const char *name,
                     const char *why)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/names.c - see names.h. */
+/* runtime/names.c - builds object names, and recognises the PVCs that Decant populates. */
 #include "runtime/names.h"
 
 #include <ctype.h>
@@ -21,7 +21,7 @@ const char *dc_hidden_claim_name(const char *uid, char ret[DC_HIDDEN_CLAIM_NAME_
 
 const char *dc_label_value(const char *name, char ret[DC_LABEL_SIZE])
 {
-    const size_t hash_chars = 17; /* "-" and 16 hex digits */
+    const size_t hash_chars = 17; /* "-" and 16 hex digits. */
     size_t len = strlen(name);
 
     if (len < DC_LABEL_SIZE) {
@@ -44,7 +44,7 @@ const char *dc_claim_text(const char *ns, const char *name, char ret[DC_CLAIM_TE
     return ret;
 }
 
-/* Our kind that corresponds to the CDI kind in dataSourceRef. NULL: it references none. */
+/* Return the Decant kind that corresponds to the CDI kind in dataSourceRef, or NULL. */
 static const char *find_equivalent_kind(const json_t *claim)
 {
     static const enum dc_kube_kind kinds[][2] = {{DC_KUBE_IMPORTSOURCE, DC_KUBE_IMPORT},
@@ -66,7 +66,10 @@ bool dc_references_cdi_source(const json_t *claim)
     return find_equivalent_kind(claim) != NULL;
 }
 
-/* NULL: the claim is not translated. */
+/*
+ * Return the kind of the Decant source that replaces the PVC's CDI source, or NULL if there is
+ * none.
+ */
 static const char *find_translated_kind(const json_t *claim)
 {
     const char *name = dc_json_annotation(claim, DC_NOTE_TRANSLATED);
@@ -118,7 +121,10 @@ static bool is_ours_in(const json_t *manifest, const char *path)
     return dc_json_text_is(manifest, path, DC_KUBE_GROUP);
 }
 
-/* Who has set a field is noted before the API server drops it: with any value, of any group. */
+/*
+ * Whether managedFields lists the field. The API server records that before it drops the field,
+ * whatever its value.
+ */
 static bool was_set(const json_t *claim, const char *field)
 {
     const json_t *fields = dc_json_at(claim, "metadata.managedFields");

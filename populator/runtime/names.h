@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/names.h - the names by which our objects and marks are known in the cluster. */
+/* runtime/names.h - the names, labels, annotations and finalizers of Decant's objects. */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -14,99 +14,138 @@
 #define DC_HIDDEN_CLAIM_FINALIZER DC_PREFIX "prime-protection"
 #define DC_DATAVOLUME_FINALIZER   DC_PREFIX "claim-protection"
 
-/* On our CRDs in the API groups of other projects. Unlike part-of, no installer overwrites it. */
+/*
+ * On our CRDs in the API groups of other projects. Unlike part-of, no installer overwrites it.
+ */
 #define DC_LABEL_SERVED_BY DC_PREFIX "served-by"
-/* On an image of a DataImportCron: its name. A copy has the annotation too, and another name. */
+/*
+ * Annotation on a DataImportCron's image, with its own name. A copy inherits it, and is
+ * recognised by the mismatch.
+ */
 #define DC_NOTE_IMAGE_NAME DC_PREFIX "image-name"
 
-/* In the image of worker pods. */
+/* Path, in the worker image, of the program that writes and verifies test volumes. */
 #define DC_WITNESS "/usr/lib/decant/decant-witness"
 
-/* The agents' certificate, in Decant's namespace and in that of each bundle. */
+/*
+ * The Secret with the agents' certificate, in Decant's namespace and in that of each CSI driver
+ * with bundled agents.
+ */
 #define DC_AGENT_SECRET "decant-node-tls"
-/* On a CSIDriver, "NAMESPACE/NAME": its agents. On a hidden claim: those that have its fill. */
+/*
+ * "NAMESPACE/NAME" of a set of agents bundled with a CSI driver. Set on the CSIDriver, and on
+ * each temporary PVC that they populate.
+ */
 #define DC_NOTE_BUNDLE DC_PREFIX "bundle"
-/* On the pods of a bundle: NAME, and the port on which their agent listens. */
+/* On pods with a bundled agent: the name of the bundle, and the agent's port. */
 #define DC_LABEL_BUNDLE    DC_PREFIX "bundle-name"
 #define DC_NOTE_AGENT_PORT DC_PREFIX "agent-port"
 
-/* Labels of P. */
+/* Labels on a temporary PVC. */
 #define DC_LABEL_MANAGED_BY DC_PREFIX "managed-by"
 #define DC_LABEL_CLAIM_NS   DC_PREFIX "claim-namespace"
 #define DC_LABEL_CLAIM_NAME DC_PREFIX "claim-name"
 #define DC_LABEL_CLAIM_UID  DC_PREFIX "claim-uid"
 #define DC_LABEL_NO_BACKUP  "velero.io/exclude-from-backup"
-/* ... and of a worker pod, beside them. */
+/* Additional labels on a worker pod. */
 #define DC_LABEL_HIDDEN_CLAIM_UID DC_PREFIX "prime-uid"
-#define DC_LABEL_GENERATION       DC_PREFIX "generation" /* P's when the pod was made */
+/* The temporary PVC's fencing generation when the pod was created. */
+#define DC_LABEL_GENERATION DC_PREFIX "generation"
 
-/* Annotations of P. */
-#define DC_NOTE_CLAIM  DC_PREFIX "claim"  /* namespace/name of U                       */
-#define DC_NOTE_SOURCE DC_PREFIX "source" /* S as it was used: see claims/hidden_claim.h     */
-#define DC_NOTE_NODE   DC_PREFIX "node"   /* where the fill runs                       */
-#define DC_NOTE_FROM \
-    DC_PREFIX "from" /* whose agent exports the source, or waits for an upload */
-#define DC_NOTE_GENERATION \
-    DC_PREFIX "generation"                /* fencing number of the latest fill         */
-#define DC_NOTE_SENDS   DC_PREFIX "sends" /* the generation for which somebody sends an upload */
-#define DC_NOTE_ATTEMPT DC_PREFIX "attempt" /* which P of U this is, from 1              */
-#define DC_NOTE_RETRY   DC_PREFIX "retry"   /* on U: a person's wish; on P: U's then     */
+/* Annotations on a temporary PVC. */
+#define DC_NOTE_CLAIM DC_PREFIX "claim" /* "namespace/name" of the user's PVC. */
+/* A record of the Import, Clone or Upload as it was used; see claims/hidden_claim.h. */
+#define DC_NOTE_SOURCE DC_PREFIX "source"
+#define DC_NOTE_NODE   DC_PREFIX "node" /* The node that populates the volume. */
+/* The node whose agent exports the source, or waits for the upload. */
+#define DC_NOTE_FROM DC_PREFIX "from"
+/* Fencing token of the latest attempt to write the volume. */
+#define DC_NOTE_GENERATION DC_PREFIX "generation"
+/* The fencing generation for which a client is sending upload data. */
+#define DC_NOTE_SENDS DC_PREFIX "sends"
+/* Which of the temporary PVCs for the user's PVC this is, counting from 1. */
+#define DC_NOTE_ATTEMPT DC_PREFIX "attempt"
+/*
+ * Users change this on their PVC to request a retry. The temporary PVC records the value that
+ * it started with.
+ */
+#define DC_NOTE_RETRY DC_PREFIX "retry"
+/* Completion marker, also set on the PV: the digest, or a note that none was requested. */
 #define DC_NOTE_POPULATED \
     DC_PREFIX             \
-    "populated" /* completion marker: the digest, or that none was asked for; also on V */
-#define DC_NOTE_FAILED DC_PREFIX "failed" /* {"reason","message"}: ended for good      */
-#define DC_NOTE_CHECKPOINT \
-    DC_PREFIX "checkpoint" /* of the pod that fills: from where another one can go on */
-#define DC_NOTE_MODE DC_PREFIX "mode" /* "worker": a pod of ours fills it; "workers": two */
+    "populated"
+#define DC_NOTE_FAILED DC_PREFIX "failed" /* A permanent failure, as {"reason", "message"}. */
+/* The worker pod's checkpoint, from which another pod can resume. */
+#define DC_NOTE_CHECKPOINT DC_PREFIX "checkpoint"
+/* "worker" if one worker pod populates the volume, and "workers" if two do. */
+#define DC_NOTE_MODE DC_PREFIX "mode"
 
-/* The namespace of its proxy PVC: see observe/proxy_claim.h. */
+/*
+ * Namespace of the proxy PVC that provisions the volume on its behalf; see
+ * observe/proxy_claim.h.
+ */
 #define DC_NOTE_MADE_IN DC_PREFIX "made-in"
-/* It references a fillable static volume: "true", or "reused" after an earlier attempt. */
+/* The temporary PVC uses a static PV: "true", or "reused" after an earlier attempt. */
 #define DC_NOTE_STATIC DC_PREFIX "static"
-/* Label of a static PersistentVolume, "true": an administrator allows one fill of it. */
+/* Label on a static PV. With "true", an administrator allows Decant to populate it once. */
 #define DC_LABEL_FILLABLE DC_PREFIX "fillable"
-/* Label of our claims in users' namespaces that belong to no workload. */
+/* Label on Decant's own PVCs in users' namespaces, which belong to no workload. */
 #define DC_LABEL_TEMPORARY DC_PREFIX "temporary"
 
-/* Annotations of U. */
-#define DC_NOTE_IMMEDIATE     DC_PREFIX "immediate" /* fill it before anybody uses it */
-#define DC_NOTE_CDI_IMMEDIATE "cdi.kubevirt.io/storage.bind.immediate.requested" /* the same */
+/* Annotations on the user's PVC. */
+/* Populate the PVC without waiting for a consumer. */
+#define DC_NOTE_IMMEDIATE DC_PREFIX "immediate"
+/* CDI's equivalent of DC_NOTE_IMMEDIATE. */
+#define DC_NOTE_CDI_IMMEDIATE "cdi.kubevirt.io/storage.bind.immediate.requested"
 #define DC_NOTE_MANIFEST      "kubectl.kubernetes.io/last-applied-configuration"
-/* The name of its volume, which nobody has filled: its owner takes it as it is. See claim_data.h. */
+/* The name of the bound PV, to accept it although it was not populated. See claim_data.h. */
 #define DC_NOTE_ACCEPT_VOLUME DC_PREFIX "accept-volume"
-#define DC_NOTE_DISK_SIZE     DC_PREFIX "disk-size"  /* of its disk.img, a quantity */
-#define DC_NOTE_NEAR_CLAIM    DC_PREFIX "near-claim" /* a claim of its namespace */
-#define DC_NOTE_PLACEMENT     DC_PREFIX "placement"  /* "WORKLOAD/REPLICA" */
-/* Labels of claims with the annotations of cdi_names.h, "true": so that they can be watched. */
+#define DC_NOTE_DISK_SIZE     DC_PREFIX "disk-size" /* The size of disk.img, as a quantity. */
+/* Provision the volume near that of this PVC in the same namespace. */
+#define DC_NOTE_NEAR_CLAIM DC_PREFIX "near-claim"
+/* "WORKLOAD/REPLICA". The PVCs of one replica are placed on the same node. */
+#define DC_NOTE_PLACEMENT DC_PREFIX "placement"
+/*
+ * Set to "true" on PVCs that use the CDI annotations in cdi_names.h, so that a controller can
+ * select them.
+ */
 #define DC_LABEL_UPLOAD_TARGET DC_PREFIX "upload-target"
 #define DC_LABEL_ANNOTATED     DC_PREFIX "annotated-source"
-/* Annotations of a snapshot in the hidden namespace, and of its content; ORIGIN also of what is made
- * from it to be copied. */
-#define DC_NOTE_FOR    DC_PREFIX "for" /* UIDs of the U's that it is for, with blanks between */
-#define DC_NOTE_ORIGIN DC_PREFIX "origin" /* UID of the claim or snapshot that it is of */
+/*
+ * Annotations on a temporary VolumeSnapshot and its VolumeSnapshotContent. DC_NOTE_ORIGIN is
+ * also set on objects created from it for copying.
+ */
+/* Space-separated UIDs of the users' PVCs that need the snapshot. */
+#define DC_NOTE_FOR    DC_PREFIX "for"
+#define DC_NOTE_ORIGIN DC_PREFIX "origin" /* UID of the source PVC or snapshot. */
 
-/* Annotation of the twin of a source's PersistentVolume: the name of that */
+/* Annotation on a second PV for the same storage as a source's PV: the name of the original. */
 #define DC_NOTE_SECOND_VOLUME_OF DC_PREFIX "twin-of"
 
 /* Annotation of a worker pod: a hash of the PodTemplate that it was made from. */
 #define DC_NOTE_TEMPLATE DC_PREFIX "template"
 
-/* Annotation of pods in that PodTemplate, "false": container images are not mounted as volumes. */
+/*
+ * Annotation in the worker PodTemplate. "false" disables mounting container images as volumes.
+ */
 #define DC_NOTE_IMAGE_VOLUMES DC_PREFIX "image-volumes"
-/* ..., "true": its decant-node fills several volumes, so that claims may share a pod. */
+/*
+ * Annotation in the worker PodTemplate. "true" means that its decant-node can populate several
+ * volumes, so PVCs may share a pod.
+ */
 #define DC_NOTE_SHARED_PODS DC_PREFIX "shared-pods"
 
-/* Annotation of a DataImportCron: checksumFile of its polls. */
+/* Annotation on a DataImportCron: the checksumFile to use when polling its source. */
 #define DC_NOTE_CHECKSUM_FILE DC_PREFIX "checksum-file"
 /* Annotation of a DataVolume: checksum of its Import, for sources that have no such field. */
 #define DC_NOTE_CHECKSUM DC_PREFIX "checksum"
 
-/* Annotation of V: "namespace/name" of S. */
+/* Annotation on a populated PV: "namespace/name" of its Import, Clone or Upload. */
 #define DC_NOTE_POPULATED_FROM DC_PREFIX "populated-from"
 
-/* The cluster's own. */
-#define DC_PROTECTION_FINALIZER \
-    "kubernetes.io/pvc-protection" /* on claims, for the pods that use them */
+/* Names defined by Kubernetes. */
+/* Keeps a PVC while pods use it. */
+#define DC_PROTECTION_FINALIZER     "kubernetes.io/pvc-protection"
 #define DC_NOTE_PROVISIONER         "volume.kubernetes.io/storage-provisioner"
 #define DC_NOTE_SELECTED_NODE       "volume.kubernetes.io/selected-node"
 #define DC_NOTE_BIND_COMPLETED      "pv.kubernetes.io/bind-completed"
@@ -115,88 +154,121 @@
 #define DC_NOTE_BETA_PROVISIONER    "volume.beta.kubernetes.io/storage-provisioner"
 #define DC_NOTE_BOUND_BY_CONTROLLER "pv.kubernetes.io/bound-by-controller"
 
-#define DC_UID_SIZE                 40 /* UUIDs: 36 and an end; what is longer is cut */
+/* Fits a 36-character UUID. Longer UIDs are truncated. */
+#define DC_UID_SIZE                 40
 #define DC_HIDDEN_CLAIM_NAME_SIZE   (DC_UID_SIZE + 8)
 #define DC_HIDDEN_CLAIM_NAME_PREFIX "prime-"
-/* "prime-<uid>". A UID that does not fit (none does in practice) is cut. */
+/*
+ * Return the temporary PVC's name, "prime-<uid>". An overlong UID, which does not occur in
+ * practice, is truncated.
+ */
 const char *dc_hidden_claim_name(const char *uid, char ret[DC_HIDDEN_CLAIM_NAME_SIZE]);
 
-/* "decant-worker-" and the hidden claim's UID: a worker's name in its certificate. */
+/* A worker's name in its certificate: "decant-worker-" plus the temporary PVC's UID. */
 #define DC_WORKER_NAME_SIZE (DC_UID_SIZE + 16)
 const char *dc_worker_name(const char *hidden_uid, char ret[DC_WORKER_NAME_SIZE]);
 
 #define DC_SHARED_SNAPSHOT_NAME_SIZE (DC_UID_SIZE + 8)
 
-#define DC_COPY_SOURCE_NAME_PREFIX \
-    "source-" /* of the claim from which is copied, and U's UID */
+/* Name prefix of the PVC that a clone is copied from. The UID of the user's PVC follows. */
+#define DC_COPY_SOURCE_NAME_PREFIX "source-"
 
-/* Of the Import, Clone or Upload that is created for a DataVolume, and the DataVolume's UID. */
+/* Name prefix of a DataVolume's Import, Clone or Upload. The DataVolume's UID follows. */
 #define DC_DATAVOLUME_SOURCE_PREFIX "datavolume-"
-/* Of the Import or Clone for a claim that names it in annotations, and a UID. */
+/*
+ * Name prefix of the source that is generated for a PVC with CDI's annotations. A UID follows.
+ */
 #define DC_CLAIM_SOURCE_PREFIX "claim-"
 
-/* Label of the WorkloadSnapshots that another one takes on schedule: dc_label_value() of its name. */
+/* Label on scheduled WorkloadSnapshots: dc_label_value() of the schedule's name. */
 #define DC_LABEL_SCHEDULE "protection.decant.dev/schedule"
 
-/* How agents know a VolumeExport, beside fills: this, and its UID. */
+/* Prefix of a VolumeExport's ID on the agents. The export's UID follows. */
 #define DC_EXPORT_ID_PREFIX "export-"
-/* Label of a worker pod that serves one, of its claim and of its PersistentVolume: the UID. */
+/* Label with a VolumeExport's UID, on its worker pod and that pod's PVC and PV. */
 #define DC_LABEL_EXPORT_UID "protection.decant.dev/export-uid"
-/* Of the Import and the claim by which a drill restores a volume; and their label, with the UID of the VolumeExport. */
+/*
+ * Name prefix of the Import and PVC of a test restore (drill), and their label with the
+ * VolumeExport's UID.
+ */
 #define DC_DRILL_PREFIX   "drill-"
 #define DC_LABEL_DRILL_OF "protection.decant.dev/drill-of"
-/* Of the claims in the manifests of a partial snapshot: the volumes that it lacks. */
+/* Annotation on the PVCs in a partial backup's manifests: the volumes that are missing. */
 #define DC_NOTE_NOT_EXPORTED "protection.decant.dev/not-exported"
-/* Of what `decant backups recover` creates: "FOLDER/CHECKSUM". */
+/* Annotation on objects created by `decant backups recover`: "BACKUP/CHECKSUM". */
 #define DC_NOTE_RECOVERED_FROM "protection.decant.dev/recovered-from"
 
-/* Of a claim that never exists, for which a volume of somebody else is reserved; and U's UID. */
+/*
+ * Name prefix of a nonexistent PVC, for which a PV that is not ours is reserved while we give
+ * it back. The UID of the user's PVC follows.
+ */
 #define DC_RETURNED_NAME_PREFIX "returned-"
 #define DC_RETURNED_NAME_SIZE   (DC_UID_SIZE + 12)
 
 #define DC_LABEL_SIZE 64
-/* A label value for a name of any length: itself, or its beginning and a hash of the whole. */
+/*
+ * Convert a name of any length to a label value. A long name is truncated, and gets a hash
+ * suffix.
+ */
 const char *dc_label_value(const char *name, char ret[DC_LABEL_SIZE]);
 
-#define DC_CLAIM_TEXT_SIZE 256 /* of "namespace/name", as agents take it and keep it on disk */
-/* For people: what is longer is cut, and ends in dots. */
+/* Buffer size for a PVC's "namespace/name", which agents accept and store on disk. */
+#define DC_CLAIM_TEXT_SIZE 256
+/* Format "namespace/name" for display, truncating it with "..." if necessary. */
 const char *dc_claim_text(const char *ns, const char *name, char ret[DC_CLAIM_TEXT_SIZE]);
 
 /*
- * On a claim that names one of CDI's kinds for populators: the source that stands in for it, "claim-UID". Only a controller
- * that serves those kinds writes it, and it does not hold for a copy of the claim.
+ * Annotation on a PVC that references one of CDI's populator kinds: the name of the equivalent
+ * Decant source, "claim-UID". Only the controller for those kinds sets it, and the UID makes it
+ * invalid on a copy of the PVC.
  */
 #define DC_NOTE_TRANSLATED DC_PREFIX "translated-to"
 bool dc_is_translated(const json_t *claim);
-/* Whether dataSourceRef references one of those kinds, translated or not. */
+/*
+ * Whether dataSourceRef references a VolumeImportSource, VolumeUploadSource or
+ * VolumeCloneSource.
+ */
 bool dc_references_cdi_source(const json_t *claim);
 
-/* Whether a PersistentVolumeClaim's dataSourceRef names a kind of our group, or is translated to one. */
+/*
+ * Whether the PVC's dataSourceRef references a kind in Decant's API group, or has been
+ * translated to one.
+ */
 bool dc_is_our_claim(const json_t *claim);
 
 /*
- * On such a claim: an Import that fills it in place of its source. A recovered claim can then
- * keep the dataSourceRef of its manifest, which cannot be changed afterwards.
+ * Annotation on a PVC: an Import that populates it instead of its dataSourceRef. This lets a
+ * recovered PVC keep the immutable dataSourceRef of its original manifest.
  */
 #define DC_NOTE_RECOVER_FROM DC_PREFIX "recover-from"
-/* By these annotations, or by dataSourceRef; "": it has none. */
+/*
+ * Return the kind or name of the PVC's source, from the two annotations above or else from
+ * dataSourceRef. "" if it has none.
+ */
 const char *dc_claim_source_kind(const json_t *claim);
 const char *dc_claim_source_name(const json_t *claim);
-/* Whether that source is an Upload. */
+/* Whether the PVC's source is an Upload. */
 bool dc_takes_upload(const json_t *claim);
-/* How the API server has dropped what a claim names as its source. */
+/* Which data source field of a PVC the API server has silently dropped. */
 enum dc_dropped {
     DC_DROPPED_NOTHING,
-    DC_DROPPED_SOURCE, /* dataSource, which is not for kinds like ours                      */
-    DC_DROPPED_NAMESPACE, /* dataSourceRef as a whole, as it has a namespace: the feature
-                             CrossNamespaceVolumeDataSource is off                             */
+    DC_DROPPED_SOURCE, /* dataSource, which does not support custom kinds. */
+    /*
+     * All of dataSourceRef, because it has a namespace and CrossNamespaceVolumeDataSource is
+     * disabled.
+     */
+    DC_DROPPED_NAMESPACE,
 };
 /*
- * By the claim's manifest, as kubectl apply has noted it, which names a kind of our group. Without
- * one by managedFields, which do not tell the group: volumes of others are as empty.
+ * Detect a dropped reference to one of our kinds from kubectl's last-applied annotation.
+ * Without that, use managedFields. They do not show the API group, but another populator's
+ * volume would be just as empty.
  */
 enum dc_dropped dc_dropped_source(const json_t *claim);
-/* Whether we made it for a claim, by its labels; then *ret_uid is the UID of that U, borrowed. */
+/*
+ * Whether the object's labels show that Decant created it for a user's PVC. If so, *ret_uid
+ * borrows that PVC's UID.
+ */
 bool dc_is_ours(const json_t *object, const char **ret_uid);
-/* Whether it is a P: in the hidden namespace, with our label. */
+/* Whether this is a temporary PVC: in `volumes_ns`, and with Decant's labels. */
 bool dc_is_hidden_claim(const json_t *claim, const char *volumes_ns);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/prune_marks.c - see prune_marks.h. Flux and Helm keep lists of their objects, and need no entry here. */
+/*
+ * runtime/prune_marks.c - removes the tracking markers of GitOps tools. Flux and Helm keep
+ * their own inventories, and need no entry here.
+ */
 #include "runtime/prune_marks.h"
 
 #include <string.h>
@@ -13,7 +16,8 @@ bool dc_is_prune_mark(const char *key)
 {
     static const char *const prefixes[] = {
         "applyset.kubernetes.io/",
-        DC_NOTE_MANIFEST, /* kubectl apply --prune -l deletes only what has it */
+        /* kubectl apply --prune -l deletes only objects with this annotation. */
+        DC_NOTE_MANIFEST,
         "argocd.argoproj.io/instance",
         "argocd.argoproj.io/tracking-id",
         "kapp.k14s.io/",

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/prune_marks.h - the labels and annotations by which kubectl apply, Argo CD and kapp find what they have created.
- * These tools delete a marked object that is not in their manifests, so no object may inherit a mark from another.
+ * runtime/prune_marks.h - the tracking labels and annotations of kubectl apply, Argo CD and
+ * kapp.
+ *
+ * These tools prune a tracked object that is not in their manifests, so an object must never
+ * inherit such a marker from another.
  */
 #pragma once
 #include <stdbool.h>
@@ -9,7 +12,13 @@
 #include "base/text/json.h"
 
 bool dc_is_prune_mark(const char *key);
-/* From the object's labels and annotations, which must be its own and not shared. Answers object, which may be NULL. */
+/*
+ * Remove the tracking markers in place; the label and annotation maps must not be shared.
+ * Returns `object`, which may be NULL.
+ */
 json_t *dc_remove_prune_marks(json_t *object);
-/* A merge patch that removes them from a stored object. NULL: it has none, or out of memory. */
+/*
+ * Return a merge patch that removes the tracking markers, or NULL if there are none or memory
+ * runs out.
+ */
 json_t *dc_prune_marks_patch(const json_t *object);

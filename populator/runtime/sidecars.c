@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/sidecars.c - keeps service meshes out of our pods, and finds our container among others. */
+/*
+ * runtime/sidecars.c - keeps service meshes out of our pods, and finds our container among
+ * others.
+ */
 #include "runtime/sidecars.h"
 
 static bool set_unless_decided(json_t *metadata, const char *map, const char *key,

@@ -1,12 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/sidecars.h - our pods in clusters where admission webhooks add containers to them. */
+/*
+ * runtime/sidecars.h - copes with admission webhooks that inject sidecars into Decant's pods.
+ */
 #pragma once
 #include "base/text/json.h"
 
-/* Opts a pod out of Istio and Linkerd, unless its metadata decides that. False: out of memory. */
+/*
+ * Opt a pod out of Istio and Linkerd injection, unless its metadata already configures that.
+ * Returns false if out of memory.
+ */
 bool dc_opt_out_of_meshes(json_t *metadata);
 
-/* The container of a pod spec that has the port "fills", or else the first. Borrowed. */
+/* Return the borrowed container that has a port named "fills", or else the first one. */
 json_t *dc_find_worker_container(const json_t *spec);
-/* That container's status, or NULL. The kubelet sorts statuses by name. */
+/*
+ * Return the worker container's status, or NULL. It is looked up by name, because kubelet sorts
+ * the statuses.
+ */
 const json_t *dc_find_worker_status(const json_t *pod);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/source_version.c - see source_version.h. */
+/* runtime/source_version.c - hashes a source's version into a digest. */
 #include "runtime/source_version.h"
 
 #include <stdio.h>

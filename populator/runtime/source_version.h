@@ -3,7 +3,8 @@
  * runtime/source_version.h - identifies a version of a source by a digest.
  *
  * A DataImportCron names each image after such a digest. A URL can serve something else by the
- * time it is imported, so the image's Import is pinned: it populates a PVC only from that version.
+ * time it is imported, so the image's Import is pinned: it populates a PVC only from that
+ * version.
  */
 #pragma once
 #include "base/crypto/digest.h"
@@ -17,5 +18,7 @@
 /* The reason that a pinned Import reports while its source offers another version. */
 #define DC_VERSION_UNAVAILABLE "VersionUnavailable"
 
-/* The digest that stands for a text, such as an ETag, a date or a UID. "" if the text is empty. */
+/*
+ * The digest that stands for a text, such as an ETag, a date or a UID. "" if the text is empty.
+ */
 void dc_hash_version(const char *text, char ret[DC_DIGEST_TEXT]);

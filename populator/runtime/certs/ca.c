@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/certs/ca.c - see ca.h. */
+/* runtime/certs/ca.c - creates and inspects X.509 certificates with OpenSSL. */
 #include "runtime/certs/ca.h"
 
 #include <openssl/err.h>
@@ -17,9 +17,12 @@
 #include "base/text/secret_text.h"
 #include "decant/cleanup.h"
 
-/* A clock may be behind that of who issues by this much, or by a tenth of a short life. */
+/*
+ * Backdate certificates by this much, or a tenth of their lifetime if that is less, to allow
+ * for clock skew.
+ */
 #define BACKDATE_S 300
-/* RFC 5280 section 4.1.2.2: positive, at most 20 octets. */
+/* A serial number must be positive and at most 20 octets long (RFC 5280, section 4.1.2.2). */
 #define SERIAL_BYTES 16
 #define PEM_MAX      (64u << 10)
 
@@ -30,7 +33,7 @@ void dc_key_pair_done(struct dc_key_pair *p)
     *p = (struct dc_key_pair){0};
 }
 
-/* What OpenSSL says of it is about its own inside; the queue is of the whole thread. */
+/* Report OpenSSL's first error as an internal one, and clear the thread's error queue. */
 static int fail_openssl(struct dc_err *err, const char *what)
 {
     unsigned long code = ERR_get_error();
@@ -40,7 +43,7 @@ static int fail_openssl(struct dc_err *err, const char *what)
     return dc_fail(err, DC_INTERNAL, 0, "%s: %s", what, why ? why : "OpenSSL does not say why");
 }
 
-/* --- Reading --- */
+/* --- Inspecting certificates --- */
 
 static bool seconds_of(const ASN1_TIME *time, int64_t *ret)
 {
@@ -54,8 +57,8 @@ static bool seconds_of(const ASN1_TIME *time, int64_t *ret)
 
 static void common_name(X509_NAME *name, char ret[static 64])
 {
-    if (X509_NAME_get_text_by_NID(name, NID_commonName, ret, 64) < 0 ||
-        strlen(ret) == 63) /* cut, or as good as */
+    /* The name may have been truncated. */
+    if (X509_NAME_get_text_by_NID(name, NID_commonName, ret, 64) < 0 || strlen(ret) == 63)
         ret[0] = '\0';
 }
 
@@ -84,7 +87,10 @@ static void names_free_at(GENERAL_NAMES **names)
     GENERAL_NAMES_free(*names);
 }
 
-/* "DNS:a.example" or "IP:10.0.0.1", as the extension was made of it. */
+/*
+ * Whether the subject alternative names include `name`, such as "DNS:a.example" or
+ * "IP:10.0.0.1".
+ */
 static bool has_name(const GENERAL_NAMES *all, const char *name)
 {
     bool dns = strncmp(name, "DNS:", 4) == 0;
@@ -132,13 +138,13 @@ bool dc_ca_signed(const char *ca_crt, const char *crt)
     return ok;
 }
 
-/* --- Writing --- */
+/* --- Creating certificates --- */
 
-/* A pair that is being made: the certificate, its key, and who signs. */
+/* A certificate under construction, with its key and its issuer. */
 struct making {
     X509 *x;
     EVP_PKEY *key;
-    X509 *issuer; /* itself for an authority */
+    X509 *issuer; /* The same as `x` for a self-signed CA. */
     EVP_PKEY *signer;
     int64_t from_s, until_s;
 };
@@ -151,7 +157,8 @@ static int set_serial(X509 *x)
 
     if (RAND_bytes(bytes, sizeof bytes) != 1)
         return 0;
-    bytes[0] = (unsigned char)((bytes[0] & 0x7f) | 0x40); /* positive, and of one length */
+    /* Make the number positive, with a fixed length. */
+    bytes[0] = (unsigned char)((bytes[0] & 0x7f) | 0x40);
     n = BN_bin2bn(bytes, sizeof bytes, NULL);
     if (n)
         ok = BN_to_ASN1_INTEGER(n, X509_get_serialNumber(x)) != NULL;
@@ -202,7 +209,7 @@ static char *pem_of(BIO *b)
 static int sign_certificate(const struct making *m, struct dc_key_pair *ret, struct dc_err *err)
 {
     DC_AUTO(dc_bio_free_at) BIO *crt = BIO_new(BIO_s_mem());
-    DC_AUTO(dc_bio_free_at) BIO *key = BIO_new(BIO_s_secmem()); /* cleared when freed */
+    DC_AUTO(dc_bio_free_at) BIO *key = BIO_new(BIO_s_secmem()); /* Wiped when freed. */
     DC_AUTO(dc_key_pair_done) struct dc_key_pair p = {0};
 
     if (!crt || !key || X509_set_issuer_name(m->x, X509_get_subject_name(m->issuer)) != 1 ||
@@ -231,7 +238,9 @@ int dc_ca_make(int64_t now_s, uint64_t life_s, struct dc_key_pair *ret, struct d
     uint32_t tag = 0;
     char name[32];
 
-    /* While one follows another both are in one list: no two may have one name. */
+    /*
+     * Give each CA a unique name, because the old and new ones share a bundle during rotation.
+     */
     if (RAND_bytes((unsigned char *)&tag, sizeof tag) != 1)
         return fail_openssl(err, "random bytes");
     (void)snprintf(name, sizeof name, "decant-ca-%08x", tag);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/certs/cert_rotation.c - see cert_rotation.h. */
+/* runtime/certs/cert_rotation.c - chooses and applies the steps of certificate rotation. */
 #include "runtime/certs/cert_rotation.h"
 
 #include <stdlib.h>
@@ -9,17 +9,20 @@
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 
-/* kubelet brings a changed Secret into a pod within two minutes or so; this is for slow ones. */
+/*
+ * kubelet normally updates a mounted Secret within about two minutes. This allows for slow
+ * nodes.
+ */
 #define SETTLE_MAX_S 3600
-/* Clocks of two controllers differ by less. */
+/* Tolerated clock skew between controllers. */
 #define CLOCK_S 300
 
-/* A hundred years: more than clocks and certificates are good for. */
+/* Maximum lifetime: a hundred years. */
 #define TIME_MAX_S (36500ull * 86400)
-/* With less, a certificate would be renewed faster than agents can read it. */
+/* With a shorter lifetime, certificates would be renewed faster than agents can reload them. */
 #define LIFE_MIN_S 12
 
-/* rpc/creds.c looks for these in the certificates. */
+/* The name and purpose of each certificate. rpc/creds.c checks peers for these names. */
 static const struct {
     const char *name;
     bool server;
@@ -105,7 +108,10 @@ const char *dc_rotation_name(enum dc_rotation_step step)
     return names[step];
 }
 
-/* Two thirds of its life are over, or it would outlive what is asked for by now. */
+/*
+ * Return when to renew a certificate: after two thirds of its lifetime, or immediately if it
+ * would outlast the configured lifetime.
+ */
 static int64_t due_s(const struct dc_cert_facts *f, uint64_t life_s, int64_t now_s)
 {
     if (f->until_s > now_s + (int64_t)life_s + CLOCK_S)
@@ -126,11 +132,11 @@ char *dc_rotation_bundle(const struct dc_rotation *r)
 
     for (size_t i = 0; i < DC_LEN(parts); i++)
         if (parts[i])
-            (void)dc_buf_adds(&all, parts[i]); /* a failure sticks */
+            (void)dc_buf_adds(&all, parts[i]); /* dc_buf_steal() reports a failure. */
     return dc_buf_steal(&all);
 }
 
-/* 0: it is to be made at once. */
+/* Return when a leaf certificate must be reissued, or 0 for immediately. */
 static int64_t leaf_due_s(const struct dc_rotation *r, enum dc_leaf i,
                           const struct dc_lifetimes *lifetimes, const struct dc_cert_facts *ca,
                           int64_t now_s)
@@ -146,19 +152,22 @@ static int64_t leaf_due_s(const struct dc_rotation *r, enum dc_leaf i,
     if (strcmp(f.name, wanted[i].name) != 0 || !(wanted[i].server ? f.server : f.client) ||
         !has || !bundle || strcmp(has, bundle) != 0)
         return 0;
-    /* The gateway is called by another name than before. */
+    /* Reissue the gateway's certificate if its host name has changed. */
     if (i == DC_LEAF_EDGE && r->edge_names && !dc_cert_has_names(pair->crt, r->edge_names))
         return 0;
-    /* Not known, or from the future: whether all have seen it is counted from a new one on. */
+    /*
+     * Without a plausible write time we cannot tell when the Secret has propagated, so write it
+     * again.
+     */
     if (r->leaf[i].written_s <= 0 || r->leaf[i].written_s > now_s + CLOCK_S)
         return 0;
-    /* A new one would end where this one does, with the authority. */
+    /* Renewing is pointless if the certificate already lasts as long as the CA. */
     if (f.until_s >= ca->until_s && f.until_s > now_s)
         return f.until_s;
     return due_s(&f, lifetimes->leaf_s, now_s);
 }
 
-/* When all have seen both leaves, as they are. */
+/* Return the time by which all current leaf certificates have propagated. */
 static int64_t settled_s(const struct dc_rotation *r, const struct dc_lifetimes *lifetimes)
 {
     int64_t latest = 0;
@@ -169,7 +178,9 @@ static int64_t settled_s(const struct dc_rotation *r, const struct dc_lifetimes 
     return latest + (int64_t)dc_rotation_settle_s(lifetimes);
 }
 
-/* The authority's own next step and when, once both leaves are as they should be. */
+/*
+ * Return the CA's next rotation step and its due time, assuming that all leaves are up to date.
+ */
 static enum dc_rotation_step ca_step(const struct dc_rotation *r,
                                      const struct dc_lifetimes *lifetimes,
                                      const struct dc_cert_facts *ca, int64_t now_s,
@@ -208,13 +219,14 @@ enum dc_rotation_step dc_rotation_next(const struct dc_rotation *r,
 
     if (r->leaf[DC_LEAF_CONTROLLER].owner == DC_OWNER_OTHER &&
         r->leaf[DC_LEAF_NODE].owner == DC_OWNER_OTHER) {
-        *ret_due_s = INT64_MAX; /* whoever brings both needs no authority of ours */
+        /* No CA is needed if an administrator supplies both certificates. */
+        *ret_due_s = INT64_MAX;
         return DC_ROTATION_REST;
     }
     if (!usable_ca(&r->ca.now, now_s, &ca)) {
         if (r->ca.owner == DC_OWNER_OTHER)
             return DC_ROTATION_STUCK;
-        /* Who has been announced is known to some; a new one would be to nobody. */
+        /* Prefer the next CA, which some peers already trust, to a new one. */
         return usable_ca(&r->ca.next, now_s, &ca) ? DC_ROTATION_SWITCH : DC_ROTATION_MAKE;
     }
     for (size_t i = 0; i < DC_LEAVES; i++) {
@@ -232,7 +244,10 @@ enum dc_rotation_step dc_rotation_next(const struct dc_rotation *r,
     return DC_ROTATION_REST;
 }
 
-/* An authority in place of one that is lost; its certificate stays trusted while it may be. */
+/*
+ * Create a CA in place of a missing or unusable one. The old certificate stays in the trust
+ * bundle if it is still valid.
+ */
 static int do_make(struct dc_rotation *r, const struct dc_lifetimes *lifetimes, int64_t now_s,
                    struct dc_err *err)
 {
@@ -267,7 +282,7 @@ static void do_switch(struct dc_rotation *r)
 {
     free(r->ca.previous);
     r->ca.previous = dc_steal(r->ca.now.crt);
-    dc_key_pair_done(&r->ca.now); /* its key is gone for good */
+    dc_key_pair_done(&r->ca.now); /* Destroy the old CA's key. */
     r->ca.now = r->ca.next;
     r->ca.next = (struct dc_key_pair){0};
 }

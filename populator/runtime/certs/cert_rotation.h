@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/certs/cert_rotation.h - which of our certificates is made next. Decides alone: no
- * clock, no I/O.
+ * runtime/certs/cert_rotation.h - decides the next step of certificate rotation, without I/O or
+ * a clock.
  *
- *     none -> MAKE -> both leaves
- *     two thirds of a leaf's life -> that leaf
- *     two thirds of the authority's life -> ANNOUNCE its successor: it goes into both bundles
- *         -> all have had time to see that -> SWITCH: it signs both leaves
- *         -> all have had time to see that -> RETIRE: the old one leaves the bundles
+ * Initially a CA is created (MAKE), and issues the leaf certificates. Each leaf is renewed
+ * after two thirds of its lifetime. After two thirds of the CA's lifetime, it is replaced in
+ * three steps:
  *
- * So whoever is behind by less than dc_rotation_settle_s() trusts, and is trusted. Nothing but the
- * Secrets is remembered: a controller that ends between two steps is followed by one that sees
- * the same and goes on.
+ *     ANNOUNCE   add a new CA to all trust bundles
+ *     SWITCH     reissue all leaves from the new CA
+ *     RETIRE     remove the old CA from the bundles
+ *
+ * The steps are dc_rotation_settle_s() apart, so peers that lag by less than that still trust
+ * each other. All state is in the Secrets, so a new controller can continue after any step.
  */
 #pragma once
 #include <stdint.h>
@@ -19,48 +20,58 @@
 #include "decant/err.h"
 #include "runtime/certs/ca.h"
 
-/* Whose a Secret is. What has not our label was put there by somebody and is never written. */
+/*
+ * Who manages a Secret. One without our label was supplied by an administrator, and is never
+ * modified.
+ */
 enum dc_owner { DC_OWNER_NOBODY, DC_OWNER_US, DC_OWNER_OTHER };
 
-/* EDGE: what people's clients see of decant-gateway, unless somebody brings one that they know. */
+/*
+ * The leaf certificates. DC_LEAF_EDGE is the one that decant-gateway presents to users'
+ * clients, unless an administrator supplies another.
+ */
 enum dc_leaf { DC_LEAF_CONTROLLER, DC_LEAF_NODE, DC_LEAF_GATEWAY, DC_LEAF_EDGE, DC_LEAVES };
 
-/* What the Secrets hold. Texts are from malloc; NULL where there is none. */
+/* The contents of the certificate Secrets. Strings are owned, and NULL if missing. */
 struct dc_rotation {
     struct {
         enum dc_owner owner;
-        struct dc_key_pair now;  /* signs                                 */
-        struct dc_key_pair next; /* announced: in the bundles, signs later */
-        char *previous;          /* certificate: in the bundles still      */
+        struct dc_key_pair now;  /* The CA that issues certificates. */
+        struct dc_key_pair next; /* The next CA: already trusted, but not issuing yet. */
+        char *previous;          /* The previous CA's certificate, which is still trusted. */
     } ca;
     struct {
         enum dc_owner owner;
         struct dc_key_pair pair;
         char *bundle;
-        int64_t written_s; /* 0: not known */
+        int64_t written_s; /* When the Secret was written, or 0 if unknown. */
     } leaf[DC_LEAVES];
-    const char *edge_names; /* of dc_leaf_spec, for EDGE; borrowed */
+    /* Subject alternative names of the gateway's public certificate; borrowed. */
+    const char *edge_names;
 };
-void dc_rotation_done(struct dc_rotation *r); /* overwrites keys, frees, zeroes */
+/* Wipe the keys, free all strings and zero the struct. */
+void dc_rotation_done(struct dc_rotation *r);
 
 struct dc_lifetimes {
     uint64_t leaf_s, ca_s;
 };
 /*
- * From options: "90d", "12h", "30m", "45s"; ca NULL: ten times leaf. DC_BAD_INPUT names the
- * option that cannot be.
+ * Parse lifetimes such as "90d", "12h", "30m" or "45s". If `ca` is NULL, it is ten times
+ * `leaf`. Fails with DC_BAD_INPUT and the name of the invalid option.
  */
 int dc_lifetimes_parse(const char *leaf, const char *ca, struct dc_lifetimes *ret,
                        struct dc_err *err);
-/* How long it may take until what is in a Secret is used by everybody. */
+/* Return the time to allow for a changed Secret to reach all its users. */
 uint64_t dc_rotation_settle_s(const struct dc_lifetimes *lifetimes);
 
-/* Everybody whose certificates are to be trusted, PEM, from malloc; NULL: no memory. */
+/*
+ * Return the PEM bundle of all trusted CAs, which the caller frees, or NULL if out of memory.
+ */
 char *dc_rotation_bundle(const struct dc_rotation *r);
 
 enum dc_rotation_step {
     DC_ROTATION_REST,
-    DC_ROTATION_STUCK, /* somebody else's authority cannot sign */
+    DC_ROTATION_STUCK, /* A CA supplied by an administrator is unusable. */
     DC_ROTATION_MAKE,
     DC_ROTATION_ANNOUNCE,
     DC_ROTATION_SWITCH,
@@ -70,16 +81,20 @@ enum dc_rotation_step {
     DC_ROTATION_LEAF_GATEWAY,
     DC_ROTATION_LEAF_EDGE,
 };
-const char *dc_rotation_name(enum dc_rotation_step step); /* "ANNOUNCE" */
+/* Return the step's name, such as "ANNOUNCE". */
+const char *dc_rotation_name(enum dc_rotation_step step);
 
-/* *ret_due_s, with REST: when to look again at the latest, in seconds since 1970. */
+/*
+ * Return the next step. For DC_ROTATION_REST, *ret_due_s is the latest time to check again, in
+ * seconds since the epoch.
+ */
 enum dc_rotation_step dc_rotation_next(const struct dc_rotation *r,
                                        const struct dc_lifetimes *lifetimes, int64_t now_s,
                                        int64_t *ret_due_s);
 
 /*
- * Do a step in *r, for which it makes keys; writing the one Secret that it changes is the caller's:
- * that of the leaf, else that of the authority. On failure *r is as it was.
+ * Apply a step to *r, generating keys as needed. The caller then writes the one Secret that
+ * changed: the leaf's or the CA's. On failure, *r is unchanged.
  */
 int dc_rotation_do(struct dc_rotation *r, enum dc_rotation_step step,
                    const struct dc_lifetimes *lifetimes, int64_t now_s, struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/certs/cert_secrets.c - see cert_secrets.h. */
+/* runtime/certs/cert_secrets.c - converts between Secret objects and struct dc_rotation. */
 #include "runtime/certs/cert_secrets.h"
 
 #include <inttypes.h>
@@ -12,7 +12,10 @@
 
 #define VALUE_MAX (256u << 10)
 
-/* When it was written, in seconds since 1970: how long everybody has had it. */
+/*
+ * Annotation with the Secret's write time in seconds since the epoch, which shows whether it
+ * has had time to propagate.
+ */
 #define NOTE_WRITTEN DC_PREFIX "written"
 
 /* --- Reading --- */
@@ -28,7 +31,7 @@ static void decode_member(const json_t *object, const char *key, char **ret)
 {
     const char *coded =
         json_string_value(json_object_get(json_object_get(object, "data"), key));
-    struct dc_err unused = {0}; /* what is made of it is told, not why */
+    struct dc_err unused = {0}; /* An invalid value counts as missing. */
     char *text;
 
     if (coded && strlen(coded) <= VALUE_MAX &&
@@ -80,7 +83,9 @@ json_t *dc_secret_of_leaf(const struct dc_rotation *r, enum dc_leaf i)
                      "tls.crt", r->leaf[i].pair.crt, "tls.key", r->leaf[i].pair.key);
 }
 
-/* Theirs, with ours on top; -1: out of memory. */
+/*
+ * Set metadata[key] to a copy of `theirs`, overridden by `ours`. Returns -1 if out of memory.
+ */
 static int merge_metadata(json_t *metadata, const char *key, const json_t *theirs, json_t *ours)
 {
     json_t *all = theirs ? json_deep_copy(theirs) : json_object();
@@ -131,7 +136,8 @@ static void wipe_values(json_t *values)
     json_t *value;
 
     json_object_foreach (values, key, value)
-        if (json_is_string(value)) /* jansson hands out its own bytes */
+        /* json_string_value() returns jansson's own buffer, not a copy. */
+        if (json_is_string(value))
             explicit_bzero((char *)(uintptr_t)json_string_value(value),
                            json_string_length(value));
 }

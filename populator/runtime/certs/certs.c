@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/certs/certs.c - see certs.h. */
+/* runtime/certs/certs.c - reads, writes and watches the certificate Secrets. */
 #include "runtime/certs/certs.h"
 
 #include <inttypes.h>
@@ -16,11 +16,14 @@
 #include "runtime/certs/cert_secrets.h"
 #include "runtime/names.h"
 
-/* How soon a Secret that somebody has changed or deleted is seen while it cannot be watched. */
+/* Polling interval while the Secrets cannot be watched. */
 #define LOOK_S 60
-/* ... and otherwise: timers do not follow a wall clock that is set, and certificates do. */
+/*
+ * Polling interval while they are watched. Certificates follow the wall clock, which may jump,
+ * and timers do not.
+ */
 #define WATCHED_LOOK_S 3600
-/* After what has failed, as the API server being away. */
+/* Retry delay after a failure, such as an API server outage. */
 #define AGAIN_MS 5000
 
 enum { CA, CONTROLLER, NODE, GATEWAY, EDGE, SECRETS };
@@ -34,15 +37,19 @@ struct dc_certs {
     struct dc_loop_timer timer;
     struct dc_kube_call *call;
     struct dc_kube_watch *watch[SECRETS];
-    bool outdated;              /* a Secret has changed since this look began            */
-    unsigned at;                /* which of the Secrets the call is about                */
-    enum dc_rotation_step step; /* what is being written                                 */
-    json_t *object[SECRETS];    /* as seen last, without data; NULL: it is not there     */
-    struct dc_rotation state;   /* of the same moment; empty between two looks           */
-    char used[64];              /* resourceVersion of what the identity was taken from   */
-    char *own_crt, *own_key;    /* what the identity was set to; NULL: nothing yet       */
-    char *edge_ca;              /* see dc_certs_edge_ca()                                */
-    /* As last read. until_s 0: not read yet, or not a certificate. */
+    bool outdated;              /* A Secret has changed since this round began. */
+    unsigned at;                /* Index of the Secret that is being read or written. */
+    enum dc_rotation_step step; /* The rotation step that is being written. */
+    /* Each Secret as last seen, without its data; NULL if it is missing. */
+    json_t *object[SECRETS];
+    struct dc_rotation state; /* The Secrets' contents. Empty between rounds. */
+    char used[64]; /* resourceVersion of the Secret from which the identity was loaded. */
+    char *own_crt, *own_key; /* The controller's current certificate and key, or NULL. */
+    char *edge_ca;           /* The CA bundle of the gateway's public certificate. */
+    /*
+     * Properties of each certificate as last read. `until_s` is 0 if it is invalid or not read
+     * yet.
+     */
     struct dc_cert_facts facts[DC_LEAVES];
     bool settled;
     bool foreign_reported;
@@ -63,7 +70,7 @@ static enum dc_leaf leaf_at(const struct dc_certs *c)
                               : DC_LEAF_CONTROLLER;
 }
 
-/* --- The end of a look --- */
+/* --- Finishing a round --- */
 
 static void forget_own(struct dc_certs *c)
 {
@@ -72,7 +79,10 @@ static void forget_own(struct dc_certs *c)
     c->own_crt = NULL;
 }
 
-/* False: no memory; the next look tries again. */
+/*
+ * Copy the controller's certificate and key. Returns false if out of memory; the next round
+ * retries.
+ */
 static bool keep_own(struct dc_certs *c, const struct dc_key_pair *pair)
 {
     forget_own(c);
@@ -111,7 +121,10 @@ static void use_own(struct dc_certs *c)
                    &err, NULL);
 }
 
-/* One that is ours and one that is not will mostly not know each other. */
+/*
+ * Warn if an administrator has supplied only one of the controller's and agents' certificates.
+ * They are then unlikely to trust each other.
+ */
 static void warn_foreign(struct dc_certs *c)
 {
     bool one = (c->state.leaf[DC_LEAF_CONTROLLER].owner == DC_OWNER_OTHER) !=
@@ -126,7 +139,10 @@ static void warn_foreign(struct dc_certs *c)
     c->foreign_reported = one;
 }
 
-/* Of a look that saw it; without memory the one before stays. */
+/*
+ * Update the saved CA bundle of the gateway's public certificate. Keep the old one if its
+ * Secret was not read or memory runs out.
+ */
 static void keep_edge(struct dc_certs *c)
 {
     const char *bundle = c->state.leaf[DC_LEAF_EDGE].bundle;
@@ -245,7 +261,7 @@ static void on_written(void *arg, const struct dc_kube_reply *reply)
     case DC_KUBE_CONFLICT:
     case DC_KUBE_EXISTS:
     case DC_KUBE_NOT_FOUND:
-        read_secrets(c); /* somebody was there first */
+        read_secrets(c); /* Another writer changed the Secret, so start over. */
         return;
     case DC_KUBE_DENIED:
     case DC_KUBE_INVALID:
@@ -382,7 +398,10 @@ static void on_trouble(void *arg, const struct dc_err *err)
         dc_loop_timer_arm(c->spec.loop, &c->timer, LOOK_S * 1000);
 }
 
-/* One for each name: RBAC allows a list of some Secrets only with a selector for one of them. */
+/*
+ * Watch each Secret separately, because RBAC with resourceNames allows a list only with a
+ * selector for one name.
+ */
 static void watch_secret(struct dc_certs *c, size_t i)
 {
     const struct dc_kube_watch_events events = {
@@ -399,7 +418,7 @@ static void watch_secret(struct dc_certs *c, size_t i)
         dc_log_err(DC_LOG_WARN, "control", "ignoring: a Secret is not watched", &err, NULL);
 }
 
-/* --- From outside --- */
+/* --- Public functions --- */
 
 int dc_certs_new(const struct dc_certs_spec *spec, struct dc_certs **ret, struct dc_err *err)
 {

@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/certs/certs.h - the certificates with which controller, agents and gateway know each
- * other: the leader keeps five Secrets as cert_rotation.h wants them, and gives the controller
- * its own from there.
+ * runtime/certs/certs.h - maintains the TLS certificates of the controller, agents and gateway.
  *
- *     decant-ca              the authority: tls.crt, tls.key; next.crt, next.key; previous.crt
- *     decant-controller-tls  this program's: ca.crt, tls.crt, tls.key
- *     decant-node-tls        the agents', who mount it: the same three
- *     decant-gateway-tls     decant-gateway's, the same way
- *     decant-upload-tls      what people's clients see of it, where nobody has brought another one
+ * The leader keeps five Secrets up to date, as cert_rotation.h decides, and loads the
+ * controller's identity from them:
  *
- *     read the five -> what is next -> write one, if it is still what was read -> what is next
- *         -> ... -> nothing: forget the keys, look again when one changes or is due
+ *     decant-ca              the CA: tls.crt, tls.key, next.crt, next.key, previous.crt
+ *     decant-controller-tls  the controller's ca.crt, tls.crt and tls.key
+ *     decant-node-tls        the same for the agents, which mount it
+ *     decant-gateway-tls     the same for decant-gateway's calls to agents
+ *     decant-upload-tls      the certificate that the gateway presents to users
  *
- * A Secret without our label was brought by somebody: it is used and never written. What fails
- * is told in the log and tried again; certificates that are there stay in use meanwhile.
+ * Each round reads all five, writes them one by one with a resourceVersion precondition until
+ * no step is due, and wipes the keys. The next round starts when a Secret changes or a step is
+ * due.
+ *
+ * A Secret without our label was supplied by an administrator, and is used but never written.
+ * Failures are logged and retried, while the existing certificates stay in use.
  */
 #pragma once
 #include <stdbool.h>
@@ -32,29 +34,45 @@ struct dc_certs;
 struct dc_certs_spec {
     struct dc_loop *loop;
     struct dc_kube *kube;
-    const char *ns; /* of the Secrets; borrowed */
+    const char *ns; /* Namespace of the Secrets; borrowed. */
     struct dc_lifetimes lifetimes;
-    bool watches;           /* false: it looks at the Secrets each minute */
-    const char *edge_names; /* "DNS:...": of decant-gateway to people; borrowed; NULL: none */
-    struct dc_rpc_identity *identity; /* gets this controller's */
-    /* Optional. Once: the identity is there, or the log says why it is not. */
+    bool watches; /* If false, poll the Secrets every minute instead of watching them. */
+    /*
+     * Subject alternative names ("DNS:...") of the gateway's public certificate; borrowed, or
+     * NULL.
+     */
+    const char *edge_names;
+    struct dc_rpc_identity *identity; /* Receives the controller's certificate and key. */
+    /*
+     * Optional. Called once, when the identity has been loaded or the failure has been logged.
+     */
     void (*settled)(void *arg);
-    /* Optional. dc_certs_edge_ca() may have changed. */
+    /* Optional. Called when the result of dc_certs_edge_ca() may have changed. */
     void (*edge_ca)(void *arg, const char *ca);
     void *arg;
 };
 
 int dc_certs_new(const struct dc_certs_spec *spec, struct dc_certs **ret, struct dc_err *err);
-/* This controller leads: from now on it reads and writes. */
+/* Start maintaining the Secrets. Call when this controller becomes the leader. */
 void dc_certs_lead(struct dc_certs *certs);
 bool dc_certs_settled(const struct dc_certs *certs);
-/* This controller's, PEM, borrowed until the loop runs again; false: there is none yet. */
+/*
+ * Get the controller's PEM certificate and key, which are valid until the event loop runs
+ * again. Returns false if they are not available yet.
+ */
 bool dc_certs_own(const struct dc_certs *certs, const char **ret_crt, const char **ret_key);
-/* Who signs decant-upload-tls, PEM; NULL: not we, or it is not there yet. */
+/*
+ * Return the PEM CA bundle of decant-upload-tls, or NULL if that Secret is not ours or not
+ * available yet.
+ */
 const char *dc_certs_edge_ca(const struct dc_certs *certs);
-/* Expiring ones have less than a sixth of their lifetime left, so their renewal is overdue. */
+/*
+ * Numbers of unhealthy certificates. An expiring one has less than a sixth of its lifetime
+ * left, so its renewal is overdue.
+ */
 struct dc_cert_counts {
     unsigned invalid, expiring;
 };
 struct dc_cert_counts dc_certs_count(const struct dc_certs *certs);
-void dc_certs_free(struct dc_certs *certs); /* NULL is allowed */
+/* Stop maintaining the Secrets, and free `certs`, which may be NULL. */
+void dc_certs_free(struct dc_certs *certs);

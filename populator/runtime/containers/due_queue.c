@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/containers/due_queue.c - a binary heap: short waits come and go among thousands of
- * long ones.
+ * runtime/containers/due_queue.c - a binary heap, because short waits are constantly added and
+ * removed among thousands of long ones.
  */
 #include "runtime/containers/due_queue.h"
 
@@ -19,7 +19,7 @@ static void put_at(struct dc_due_queue *q, struct dc_due *item, size_t place)
     item->place = place;
 }
 
-/* Up or down from a place that is free. */
+/* Sift the item up or down from the vacant heap position `place`. */
 static void settle_from(struct dc_due_queue *q, struct dc_due *item, size_t place)
 {
     for (; place > 1 && is_before(item, q->heap[place / 2]); place /= 2)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/containers/key_list.c - see key_list.h. */
+/* runtime/containers/key_list.c - a doubly linked list, indexed by a tsearch() tree. */
 #include "runtime/containers/key_list.h"
 
 #include <search.h>
@@ -36,7 +36,7 @@ bool dc_key_list_add(struct dc_key_list *list, struct dc_key_item *item, const c
 
 void dc_key_list_remove(struct dc_key_list *list, struct dc_key_item *item)
 {
-    (void)tdelete(item, &list->tree, compare_keys); /* answers the parent, which nobody needs */
+    (void)tdelete(item, &list->tree, compare_keys);
     if (item->prev)
         item->prev->next = item->next;
     else

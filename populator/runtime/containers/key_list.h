@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/containers/key_list.h - what a controller keeps in memory about its objects: a list,
- * in which each is found by its key, such as a UID.
+ * runtime/containers/key_list.h - an intrusive list with lookup by a string key such as a UID,
+ * for a controller's in-memory state.
  *
  *     struct entry { char uid[DC_UID_SIZE]; struct dc_key_item in_list; };
  */
@@ -9,21 +9,24 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Embedded by what is listed, which owns the key. */
+/* A list node, embedded in the struct that owns the key. */
 struct dc_key_item {
     const char *key;
     struct dc_key_item *next, *prev;
 };
 
-/* Zero-initialise. Empty, it owns nothing. */
+/* A zeroed struct is an empty list. An empty list needs no cleanup. */
 struct dc_key_list {
-    void *tree; /* by key */
+    void *tree; /* tsearch() tree, ordered by key. */
     struct dc_key_item *first;
     size_t count;
 };
 
-/* NULL: none has this key. */
+/* Return the item with this key, or NULL. */
 struct dc_key_item *dc_key_list_find(const struct dc_key_list *list, const char *key);
-/* Comes first. The key must not be in the list, and stay the same. False: out of memory. */
+/*
+ * Insert an item at the front. Its key must be unique, and must not change. Returns false if
+ * out of memory.
+ */
 bool dc_key_list_add(struct dc_key_list *list, struct dc_key_item *item, const char *key);
 void dc_key_list_remove(struct dc_key_list *list, struct dc_key_item *item);

@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * runtime/containers/map.c - a hash table with chained buckets, which doubles when it has two
- * links for each.
- */
+/* runtime/containers/map.c - a chained hash table that doubles at a load factor of two. */
 #include "runtime/containers/map.h"
 
 #include <stdlib.h>
 
 #define BUCKETS_FIRST 16
 
-/* The low bits of FNV depend on few bits of the text. */
+/* Mix in the high bits, because the low bits of an FNV hash depend on few input bits. */
 static size_t bucket_of(uint64_t hash, size_t n_buckets)
 {
     return (size_t)(hash ^ (hash >> 32)) & (n_buckets - 1);

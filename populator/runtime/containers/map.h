@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/containers/map.h - a hash table of links that their owners embed. Several may have
- * the same hash, and each is removed in constant time. Keys are the owner's to compare.
+ * runtime/containers/map.h - an intrusive hash table. It allows duplicate hashes, and removes
+ * in constant time. Callers compare the keys themselves.
  */
 #pragma once
 #include <stddef.h>
@@ -12,20 +12,23 @@ struct dc_map_link {
     uint64_t hash;
 };
 
-/* Zero-initialise, and do not move it. */
+/* A zeroed struct is an empty map. It must not be moved afterwards. */
 struct dc_map {
-    struct dc_map_link **buckets; /* NULL: `only` is the one */
+    struct dc_map_link **buckets; /* If NULL, `only` is the single bucket. */
     struct dc_map_link *only;
     size_t n_buckets, count;
 };
 
-/* Cannot fail: without memory the buckets only become longer. */
+/* Insert a link. This cannot fail: if memory runs out, the chains just get longer. */
 void dc_map_add(struct dc_map *map, struct dc_map_link *link, uint64_t hash);
 void dc_map_remove(struct dc_map *map, struct dc_map_link *link);
-/* The next link with this hash after `link`, or for NULL the first. NULL: no more. */
+/*
+ * Return the next link with this hash after `link`, or the first if `link` is NULL. Returns
+ * NULL at the end.
+ */
 struct dc_map_link *dc_map_find(const struct dc_map *map, const struct dc_map_link *link,
                                 uint64_t hash);
-/* The same of all links. */
+/* Iterate over all links. Pass NULL to get the first; returns NULL at the end. */
 struct dc_map_link *dc_map_next(const struct dc_map *map, const struct dc_map_link *link);
-/* The links are not touched. */
+/* Free the table, but not its links. */
 void dc_map_done(struct dc_map *map);

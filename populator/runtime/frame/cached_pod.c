@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/frame/cached_pod.c - see cached_pod.h. Pod v1, Kubernetes API reference v1.36.
+ * runtime/frame/cached_pod.c - extracts the cached fields of a pod (Pod v1, Kubernetes v1.36).
  *
- * A pod is read from its text: the tree of one that a user has filled with small entries takes 100 MiB.
+ * Pods are read from their JSON text, because one that a user has filled with small entries
+ * takes 100 MiB as a tree.
  */
 #include "runtime/frame/cached_pod.h"
 
@@ -14,13 +15,16 @@
 #include "runtime/names.h"
 #include "runtime/process/runtime.h"
 
-/* The names of one pod's claims: 256 of up to 64 characters, which is more disks than a node attaches. */
+/*
+ * Budget for one pod's PVC names: 256 of up to 64 characters, which is more disks than a node
+ * can attach.
+ */
 #define NAMES_MAX (16 * DC_KIB)
-#define NAME_COST 64u /* at least: each also has a row in the index */
+#define NAME_COST 64u /* Minimum cost of a name, since each also needs an index row. */
 
 struct reading {
     struct dc_span metadata, spec, status;
-    bool failed; /* a value is no JSON, or memory is short */
+    bool failed; /* A value was invalid JSON, or memory ran out. */
 };
 
 static void put_value(struct reading *r, json_t *to, const char *key, json_t *value)
@@ -36,9 +40,9 @@ static void copy_member(struct reading *r, json_t *to, struct dc_span from, cons
         put_value(r, to, key, dc_span_parse(value));
 }
 
-/* --- Claims --- */
+/* --- The pod's PVCs --- */
 
-/* NULL: the volume is no claim. */
+/* Return the name of the volume's PVC, or NULL for another type of volume. */
 static json_t *read_claim_name(struct reading *r, struct dc_span volume)
 {
     const struct dc_span claim = dc_span_member(volume, "persistentVolumeClaim");
@@ -60,7 +64,10 @@ static json_t *read_claim_name(struct reading *r, struct dc_span volume)
     return name;
 }
 
-/* Of the volumes that are claims, by the text of their names: {"claim", "readOnly"}. NULL: they are too many. */
+/*
+ * Map the raw JSON name of each PVC volume to {"claim", "readOnly"}. Returns NULL if there are
+ * too many.
+ */
 static json_t *read_volumes(struct reading *r)
 {
     const struct dc_span all = dc_span_member(r->spec, "volumes");
@@ -85,7 +92,10 @@ static json_t *read_volumes(struct reading *r)
     return cost <= NAMES_MAX ? dc_steal(volumes) : NULL;
 }
 
-/* Gives each volume that one of these uses "reads" or "writes". A device has no readOnly. */
+/*
+ * Set "reads" or "writes" on each volume in a list of volumeMounts or volumeDevices. Devices
+ * have no readOnly field, so they count as written.
+ */
 static void note_uses(struct reading *r, json_t *volumes, struct dc_span uses)
 {
     for (struct dc_span use = {0}; dc_span_next(uses, &use);) {
@@ -113,7 +123,7 @@ static void note_containers(struct reading *r, json_t *volumes)
     }
 }
 
-/* By the volume, or by each mount of it. */
+/* Whether the volume is declared read-only, or all its mounts are. */
 static bool is_read_only(const json_t *volume)
 {
     return dc_json_bool(volume, "readOnly") ||
@@ -149,7 +159,7 @@ static void add_claim_keys(const json_t *pod, struct dc_keys *ret)
 
 const struct dc_index dc_pods_by_claim = {DC_KUBE_POD, add_claim_keys};
 
-/* --- The rest --- */
+/* --- Other fields --- */
 
 static json_t *read_outline(struct reading *r)
 {
@@ -164,7 +174,10 @@ static json_t *read_outline(struct reading *r)
     return pod;
 }
 
-/* What the controller reads of an agent. There is one on each node. */
+/*
+ * Copy the fields that the controller needs of an agent pod. Keep them few, since each node has
+ * one.
+ */
 static void add_agent(struct reading *r, json_t *pod)
 {
     const struct dc_span conditions = dc_span_member(r->status, "conditions");
@@ -210,7 +223,10 @@ static void add_bundled_agent(struct reading *r, json_t *pod)
         copy_mark(r, pod, "annotations", DC_NOTE_AGENT_PORT);
 }
 
-/* An agent mounts kubelet's directory, which Pod Security forbids the pods of tenants. */
+/*
+ * Whether the pod may contain an agent bundled with a CSI driver. Such a pod needs a hostPath
+ * for kubelet's directory, which Pod Security denies to tenants.
+ */
 static bool may_be_bundled(const struct reading *r)
 {
     if (!dc_span_member(dc_span_member(r->metadata, "labels"), DC_LABEL_BUNDLE).at)
@@ -252,7 +268,7 @@ int dc_read_pod(const void *arg, struct dc_span text, json_t **ret, struct dc_er
     const struct dc_span ns = dc_span_member(r.metadata, "namespace");
     const bool is_ours =
         !config || dc_span_is(ns, config->ns) || dc_span_is(ns, config->volumes_ns);
-    /* Anybody can give a pod our labels. */
+    /* Trust labels only in Decant's namespaces, since any user can set them. */
     const struct dc_span labels =
         is_ours ? dc_span_member(r.metadata, "labels") : (struct dc_span){0};
     const bool is_bundled = may_be_bundled(&r);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/frame/caches.c - the watches of the process, their indexes, and who is told of a
- * change.
+ * runtime/frame/caches.c - runs the shared watches, maintains their indexes, and notifies
+ * listeners of changes.
  */
 #include "runtime/frame/caches.h"
 
@@ -19,16 +19,16 @@
 #include "runtime/names.h"
 #include "runtime/process/runtime.h"
 
-/* One key of one object. */
+/* An index row, which maps one key to one object. */
 struct row {
     struct dc_map_link by_key, by_uid;
-    char texts[]; /* the UID, the namespace and the text of the key */
+    char texts[]; /* The UID, namespace and key, separated by NULs. */
 };
 
 struct index {
     void (*keys)(const json_t *object, struct dc_keys *ret);
     const char *label;
-    uint64_t seed; /* of its marks */
+    uint64_t seed; /* Hash seed, which distinguishes this index's keys from those of others. */
     struct dc_map by_key, by_uid;
     struct index *next;
 };
@@ -37,7 +37,8 @@ struct cached_kind {
     struct dc_caches *all;
     enum dc_kube_kind kind;
     struct dc_kube_watch *watch;
-    struct dc_kube_cache *unwatched; /* instead, without a runtime or if the kind is lacking */
+    /* Used instead of `watch` if there is no runtime or the kind is disabled. */
+    struct dc_kube_cache *unwatched;
     bool lacking;
     struct index *indexes;
     json_t *sorted;
@@ -47,17 +48,20 @@ struct dc_caches {
     struct dc_runtime *runtime;
     struct cached_kind kinds[DC_KUBE_KINDS];
     struct dc_listener *listeners;
-    uint64_t *marks; /* of the change that is being told */
+    uint64_t *marks; /* Dependency hashes of the change that is being reported. */
     size_t n_marks, marks_max;
     unsigned n_indexes;
-    json_t *bundled; /* the UIDs of pods with the label of a bundle, as keys */
+    json_t *bundled; /* The set of UIDs of pods that are labelled as bundled agents. */
     char *gateway_ca;
     json_t *unreachable_nodes;
     void (*gone_back)(void *arg, const struct dc_err *err);
     void *arg;
 };
 
-/* An object that an index lacks would look deleted, and a change that is not told would be waited for in vain. */
+/*
+ * Abort if an allocation failed. An object missing from an index would look deleted, and a lost
+ * change would never be reconciled.
+ */
 static void *require_memory(void *memory)
 {
     if (!memory) {
@@ -72,16 +76,22 @@ static const char *or_empty(const char *text)
     return text ? text : "";
 }
 
-/* --- The pods of users --- */
+/* --- Filtering out users' pods --- */
 
-/* NULL: the kind has no objects of users that are left out. */
+/*
+ * Return the configuration with Decant's namespaces if this kind is filtered by them, or else
+ * NULL.
+ */
 static const struct dc_runtime_config *get_namespaces(const struct dc_caches *c,
                                                       enum dc_kube_kind kind)
 {
     return kind == DC_KUBE_POD && c->runtime ? c->runtime->config : NULL;
 }
 
-/* A pod that has lost the label of a bundle counts until it is gone: the indexes have it. */
+/*
+ * Remember a pod with a bundled agent. It stays in the set until it is deleted, even without
+ * the label, because the indexes contain it.
+ */
 static void note_bundled(struct dc_caches *c, const json_t *pod)
 {
     if (!dc_json_label(pod, DC_LABEL_BUNDLE))
@@ -113,7 +123,7 @@ void *dc_caches_next(struct dc_caches *c, enum dc_kube_kind kind, void *it)
     return it;
 }
 
-/* --- Marks --- */
+/* --- Dependency hashes --- */
 
 static uint64_t hash_key(uint64_t seed, const char *ns, const char *text)
 {
@@ -151,7 +161,7 @@ static bool has_key(const struct row *row, const char *ns, const char *text)
     return strcmp(its_ns, or_empty(ns)) == 0 && strcmp(after_text(its_ns), text) == 0;
 }
 
-/* The next row of an object after `row`, or for NULL the first. */
+/* Return the object's next index row after `row`, or its first if `row` is NULL. */
 static struct row *row_of(const struct index *index, const struct row *row, const char *uid)
 {
     const uint64_t hash = dc_hash_text(uid);
@@ -263,7 +273,10 @@ size_t dc_caches_find(struct dc_caches *c, const struct dc_lookup *lookup, json_
     for (struct dc_map_link *at = NULL; (at = dc_map_find(&index->by_key, at, *ret_mark));) {
         const struct row *row = dc_container_of(at, struct row, by_key);
 
-        /* While the differences of a list are told, the index is behind the cache. */
+        /*
+         * The index lags behind the cache while a relist is being reported, so check that the
+         * object exists.
+         */
         if (!has_key(row, lookup->ns, lookup->text) ||
             !dc_kube_cache_version(cache, row->texts))
             continue;
@@ -314,7 +327,10 @@ static bool is_announced(void *arg)
     return dc_caches_await_crd(k->all, k->kind);
 }
 
-/* Its kind is served once it is established, which is one more change. */
+/*
+ * Tell a kind's watch that its CRD has changed. A new CRD is served only once it is
+ * established, which causes another call.
+ */
 static void announce_crd(const struct dc_caches *c, const json_t *crd, bool deleted)
 {
     char name[DC_CRD_NAME_SIZE];
@@ -420,16 +436,19 @@ void dc_caches_unlisten(struct dc_caches *c, struct dc_listener *listener)
         *at = listener->next;
 }
 
-/* --- Answers --- */
+/* --- Updating the caches from API responses --- */
 
-/* Finalizers keep an object, and a pod's grace period does (apiserver, registry/generic/registry/store.go). */
+/*
+ * Whether finalizers or a grace period delay the object's deletion (apiserver,
+ * registry/generic/registry/store.go).
+ */
 static bool is_held(const json_t *object)
 {
     return json_array_size(dc_json_at(object, "metadata.finalizers")) > 0 ||
            dc_json_int(object, "metadata.deletionGracePeriodSeconds") > 0;
 }
 
-/* The UID of the object that the answer proves to be gone; NULL: none. */
+/* Return the UID of the object that the response shows to be deleted, or NULL. */
 static const char *find_gone(const struct dc_kube_request *request,
                              const struct dc_kube_reply *reply)
 {
@@ -446,7 +465,10 @@ static const char *find_gone(const struct dc_kube_request *request,
                : NULL;
 }
 
-/* A read has not found what the cache had before it was sent, and still has. */
+/*
+ * After a GET returned 404, drop the cached object unless it has changed since the request was
+ * sent.
+ */
 static void learn_missing(struct dc_kube_watch *watch, const struct dc_kube_ref *ref,
                           const char *version)
 {
@@ -550,7 +572,11 @@ int dc_caches_need(struct dc_caches *c, enum dc_kube_kind kind, struct dc_err *e
                                                 .arg = k};
     if (dc_kube_watch_start(c->runtime->kube, &spec, &events, &k->watch, err) != 0)
         return -1;
-    if (kind == DC_KUBE_POD) /* it grows with the first list, and not in one go */
+    /*
+     * Create the index early, so that it grows page by page instead of blocking the event loop
+     * later.
+     */
+    if (kind == DC_KUBE_POD)
         (void)need_index(c, &(struct dc_lookup){.index = dc_pods_by_claim});
     return 0;
 }
@@ -574,7 +600,8 @@ const struct dc_kube_cache *dc_caches_of(struct dc_caches *c, enum dc_kube_kind 
 
     if (k->watch)
         return dc_kube_watch_cache(k->watch);
-    assert(!c->runtime || k->lacking); /* the kind is not in the controller's table */
+    /* Fails if no controller has declared this kind in its table. */
+    assert(!c->runtime || k->lacking);
     return require_memory(dc_caches_need(c, kind, &err) == 0 ? k->unwatched : NULL);
 }
 
@@ -583,7 +610,7 @@ json_t *dc_caches_sorted(const struct dc_caches *c, enum dc_kube_kind kind)
     return c->kinds[kind].sorted;
 }
 
-/* The trees of a packed kind are not to stay. */
+/* Skip kinds that are stored as text, whose parsed objects must not stay in memory. */
 void dc_caches_keep_sorted(struct dc_caches *c, enum dc_kube_kind kind, json_t *objects)
 {
     if (!dc_kind_spec(kind, NULL).packed)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/frame/caches.h - one watch and one cache for each kind, for all controllers of the
- * process, and indexes of them.
+ * runtime/frame/caches.h - the watches, caches and indexes that all controllers share, with one
+ * watch per kind.
  *
- * Controllers read through runtime/frame/view.h. runtime/frame/kinds.c says how much of each
- * kind is kept.
+ * Controllers read them through runtime/frame/view.h. runtime/frame/kinds.c defines which
+ * fields of each kind are cached.
  */
 #pragma once
 #include <stdbool.h>
@@ -22,16 +22,21 @@ struct dc_runtime_config;
 struct dc_runtime_metrics;
 
 /*
- * Static: its address tells it from others. It is built when it is first used, and kept up to date from then on. One of pods has
- * those of our namespaces: see runtime/frame/cached_pod.h.
+ * Defines an index, which is identified by its kind and function. It is built on first use, and
+ * then kept up to date. Pod indexes omit users' pods; see runtime/frame/cached_pod.h.
  */
 struct dc_index {
     enum dc_kube_kind kind;
-    /* Pure. Calls dc_keys_add() for each key by which the object is found; mostly for none. */
+    /*
+     * Calls dc_keys_add() for each index key of the object, if any. Must have no side effects.
+     */
     void (*keys)(const json_t *object, struct dc_keys *ret);
 };
 
-/* A key is a namespace, NULL for none, and a text. A text that is NULL adds nothing. */
+/*
+ * Add an index key, which consists of a namespace (or NULL) and a string. Does nothing if
+ * `text` is NULL.
+ */
 void dc_keys_add(struct dc_keys *keys, const char *ns, const char *text);
 
 /* --- For the runtime, and tests --- */
@@ -44,8 +49,9 @@ struct dc_keys {
 };
 
 /*
- * What can be read has a mark: a hash of the kind, and of a name, a UID or a key. A view collects the marks of what it reads,
- * and a change comes with the marks of all that it alters. Two that collide wake somebody in vain.
+ * Types of reads, for dependency tracking. Each read is identified by a "mark": a hash of its
+ * type, the kind, and a name, UID or index key. A view records the marks that it reads, and a
+ * change lists those that it affects. A collision only causes an unnecessary reconcile.
  */
 enum dc_read {
     DC_READ_NAME,
@@ -61,7 +67,7 @@ uint64_t dc_read_mark(enum dc_read how, enum dc_kube_kind kind, const char *ns,
 
 struct dc_change {
     enum dc_kube_kind kind;
-    const json_t *old, *now; /* both NULL: it is of no object; only the marks count */
+    const json_t *old, *now; /* Both NULL if the change does not concern a single object. */
     const uint64_t *marks;
     size_t n_marks;
 };
@@ -71,63 +77,106 @@ struct dc_listener {
     struct dc_listener *next;
 };
 
-/* runtime NULL: nothing is watched, and dc_caches_put() fills them. NULL: out of memory. */
+/*
+ * Create the caches, or return NULL if out of memory. If `runtime` is NULL, nothing is watched,
+ * and dc_caches_put() supplies the objects.
+ */
 struct dc_caches *dc_caches_new(struct dc_runtime *runtime);
-void dc_caches_free(struct dc_caches *caches); /* NULL is allowed */
+/* Stop all watches and free `caches`, which may be NULL. */
+void dc_caches_free(struct dc_caches *caches);
 
-/* etcd was restored from a backup: what was learned since has no ground any more. */
+/*
+ * Set the callback for a detected etcd restore, after which in-memory state cannot be trusted.
+ */
 void dc_caches_on_gone_back(struct dc_caches *caches,
                             void (*gone_back)(void *arg, const struct dc_err *err), void *arg);
 
-/* From then on the kind is watched, as long as the process runs. If the cluster has lacked it, it is asked for at once. */
+/*
+ * Watch the kind for the rest of the process's life. If its CRD was missing, check again
+ * immediately.
+ */
 int dc_caches_need(struct dc_caches *caches, enum dc_kube_kind kind, struct dc_err *err);
-/* Whether its first list is in, or it is known that the cluster lacks it. */
+/* Whether the kind's first list has been loaded, or the cluster is known not to serve it. */
 bool dc_caches_are_filled(const struct dc_caches *caches, enum dc_kube_kind kind);
 bool dc_caches_have_kind(const struct dc_caches *caches, enum dc_kube_kind kind);
-/* CRDs are watched, and their cache says that this kind has none: listeners will hear when it comes. */
+/*
+ * Whether the CRD watch shows that this kind is not installed. If so, listeners are notified
+ * when it appears.
+ */
 bool dc_caches_await_crd(const struct dc_caches *caches, enum dc_kube_kind kind);
-/* Of a kind that is needed. */
+/* Return the cache of a kind for which dc_caches_need() has been called. */
 const struct dc_kube_cache *dc_caches_of(struct dc_caches *caches, enum dc_kube_kind kind);
 
-/* As dc_kube_cache_next(), or for NULL _first(), without the pods of users: see runtime/frame/cached_pod.h. */
+/*
+ * Advance a cache iterator, or start one if `it` is NULL. Skips users' pods; see
+ * runtime/frame/cached_pod.h.
+ */
 void *dc_caches_next(struct dc_caches *caches, enum dc_kube_kind kind, void *it);
 
-/* Listeners are told of all kinds. Neither from inside `changed`. */
+/*
+ * Add or remove a listener for changes of all kinds. Neither may be called from a `changed`
+ * callback.
+ */
 void dc_caches_listen(struct dc_caches *caches, struct dc_listener *listener);
 void dc_caches_unlisten(struct dc_caches *caches, struct dc_listener *listener);
 
-/* Take in what an answer says of an object. version: dc_caches_version() when the request was sent. False: it was not done, or has deleted nothing that was here. */
+/*
+ * Update the cache from an API response. `version` is the result of dc_caches_version() when
+ * the request was sent. Returns false if the request failed, or deleted nothing that was
+ * cached.
+ */
 bool dc_caches_learn(struct dc_caches *caches, const struct dc_kube_request *request,
                      const char *version, const struct dc_kube_reply *reply);
 
-/* The resourceVersion of the object with that name; "": none is cached. Borrowed until it changes. */
+/*
+ * Return the cached object's resourceVersion, or "" if it is not cached. The string is valid
+ * until the object changes.
+ */
 const char *dc_caches_version(const struct dc_caches *caches, const struct dc_kube_ref *ref);
 
-/* A key of an index. label: of dc_view_labelled(), whose index has no function. */
+/* An index query. `label` is set for dc_view_labelled(), whose index has no key function. */
 struct dc_lookup {
     struct dc_index index;
     const char *label, *ns, *text;
 };
-#define DC_ANY_VALUE "\n" /* the text under which a label is found whatever its value */
-/* Appends the objects to the array `ret`, unless that is NULL, and counts them. SIZE_MAX: out of memory. */
+#define DC_ANY_VALUE "\n" /* Index key that matches any value of a label. */
+/*
+ * Count the matching objects, and append them to the array `ret` unless it is NULL. Returns
+ * SIZE_MAX if out of memory.
+ */
 size_t dc_caches_find(struct dc_caches *caches, const struct dc_lookup *lookup, json_t *ret,
                       uint64_t *ret_mark);
 
-/* See dc_certs_edge_ca(). It is copied, and who has read it is woken if it differs. */
+/*
+ * Store a copy of the gateway's CA bundle. If it has changed, reconcile everything that has
+ * read it.
+ */
 void dc_caches_set_gateway_ca(struct dc_caches *caches, const char *ca);
 const char *dc_caches_gateway_ca(const struct dc_caches *caches);
 
-/* The keys are the nodes whose agent is Ready but does not respond. Changes wake nobody. */
+/*
+ * Return a JSON object whose keys are the nodes with a Ready but unresponsive agent. Changes to
+ * it trigger no reconcile.
+ */
 json_t *dc_caches_unreachable_nodes(struct dc_caches *caches);
 
-/* All objects in the order of dc_view_all(), as long as none changes. NULL: none is kept. */
+/*
+ * Get or set the memoised result of dc_view_all(), which is dropped when any object changes.
+ * NULL if there is none.
+ */
 json_t *dc_caches_sorted(const struct dc_caches *caches, enum dc_kube_kind kind);
 void dc_caches_keep_sorted(struct dc_caches *caches, enum dc_kube_kind kind, json_t *objects);
 
 void dc_caches_measure(const struct dc_caches *caches, struct dc_runtime_metrics *metrics);
 
-/* Where nothing is watched: as a watch would. object is changed and kept. */
+/*
+ * Simulate a watch event in caches that have no runtime. `object` is trimmed in place and
+ * stored.
+ */
 int dc_caches_put(struct dc_caches *caches, enum dc_kube_kind kind, json_t *object,
                   bool deleted, struct dc_err *err);
-/* Treat the kind as not installed, and never watch it. With a runtime, call this before dc_caches_need(). */
+/*
+ * Treat the kind as not installed, and never watch it. With a runtime, call this before
+ * dc_caches_need().
+ */
 void dc_caches_lack(struct dc_caches *caches, enum dc_kube_kind kind);

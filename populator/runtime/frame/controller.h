@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/frame/controller.h - what a controller is to decant-controller: a table of
- * reconcilers, and of the kinds that they read.
+ * runtime/frame/controller.h - the table that defines a controller: its reconcilers, and the
+ * kinds that they read.
  *
- *     main() -> its options are added and checked -> the cluster has its kinds, and they are ours ->
- *         open() -> its entries are reconciled -> close()
- *
- * A controller that --disable-controller names is never started. One whose kinds are missing, or belong
- * to somebody else, waits until that has changed; the others work meanwhile.
+ * At startup its options are registered and checked. Once its CRDs exist and belong to Decant,
+ * `open` is called and reconciling begins; other controllers run in the meantime. `close` is
+ * called at exit. A controller listed in --disable-controller never starts.
  */
 #pragma once
 #include <stdbool.h>
@@ -19,50 +17,70 @@
 
 struct dc_runtime;
 
-/* All on the loop's thread. settings: as in struct dc_controller_entry. */
+/*
+ * A controller's definition. Callbacks run on the event loop's thread, and get `settings` from
+ * struct dc_controller_entry.
+ */
 struct dc_controller {
-    const char *name; /* for --disable-controller and the log */
+    const char *name; /* Used for --disable-controller and in logs. */
 
-    /* Custom resources that it serves, without which it does not start. */
+    /* The custom resources that the controller needs in order to start. */
     const enum dc_kube_kind *kinds;
     size_t n_kinds;
 
-    /* Most clusters do not have its kinds, or have them from somebody else: nothing to warn of. */
+    /* Do not warn if the CRDs are missing or another project's, as on most clusters. */
     bool optional;
-    /* Of an optional one: a kind that it may list only with the roles that are installed with its kinds. */
+    /*
+     * For an optional controller: a kind that it may list only if its RBAC roles are installed.
+     */
     enum dc_kube_kind role_kind;
 
-    /* It has something to do with --release-claims, with its kinds or without; others do not start. */
+    /*
+     * Run this controller under --release-claims, even without its CRDs. Others do not start in
+     * that mode.
+     */
     bool releases;
 
-    /* Optional. Write its options from next on, at most DC_CONTROLLER_OPTIONS; the answer is behind the last. */
+    /*
+     * Optional. Write up to DC_CONTROLLER_OPTIONS options starting at `next`, and return the
+     * position after the last.
+     */
     struct dc_opt *(*add_options)(struct dc_opt *next, void *settings);
-    /* Optional. What the table of options cannot check. The error names the option. */
+    /* Optional. Validate what the option table cannot. The error must mention the option. */
     int (*check_options)(const void *settings, struct dc_err *err);
 
-    /* They share the context and the watches. Entries of an earlier one have their turn first. */
+    /* The reconcilers share the context and the watches. Earlier ones have priority. */
     const struct dc_reconciler *const *reconcilers;
     size_t n_reconcilers;
-    /* What they read besides their own and their owned kinds. */
+    /* Kinds that the reconcilers read, besides their primary and owned kinds. */
     const struct dc_watch *watches;
     size_t n_watches;
 
-    /* Optional: what it keeps in memory for all its entries, such as metrics and connections. Zeros at first. */
+    /*
+     * Size of the zero-initialised context for shared state, such as metrics and connections.
+     * May be 0.
+     */
     size_t context_size;
-    /* Optional. work and settings outlive the context. */
+    /* Optional. Initialise the context. `work` and `settings` outlive it. */
     int (*open)(void *context, struct dc_work *work, const void *settings, struct dc_err *err);
-    /* Optional, after all entries are cleared. Also after an open() that has failed. */
+    /*
+     * Optional. Free the context's resources, after all per-object state. Also called if `open`
+     * failed.
+     */
     void (*close)(void *context);
-    /* Optional. While it answers false, nothing is reconciled. Asked each time before the loop sleeps. */
+    /*
+     * Optional. Nothing is reconciled while this returns false. Called in each event loop
+     * iteration.
+     */
     bool (*is_ready)(void *context);
 
-    /* Optional. Set the gauges: somebody is about to read them. */
+    /* Optional. Update the gauges before a metrics scrape. */
     void (*measure)(void *context);
 };
 
 #define DC_CONTROLLER_OPTIONS 16
 
 struct dc_controller_entry {
-    const struct dc_controller *controller; /* NULL ends the list */
-    void *settings; /* where its options are written; holds the defaults */
+    const struct dc_controller *controller; /* NULL terminates the list. */
+    void *settings; /* Holds the defaults, and receives the parsed options. */
 };

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/frame/health.c - a table that turns the conditions of each kind into its health.
+ * runtime/frame/health.c - rules that derive each kind's health from its conditions.
  *
- * An error is a failure even if it is retried. An object that waits for another one is in
- * progress: a tool applies a folder in any order, and gives up at the first failure it sees.
+ * An error counts as failed even if it is retried. Waiting for another object counts as in
+ * progress, because tools apply manifests in any order and give up at the first failure.
  */
 #include "runtime/frame/health.h"
 
@@ -17,16 +17,17 @@
 
 enum health { CURRENT, IN_PROGRESS, FAILED };
 
-/* The first rule that matches decides. If none does, the object is current. */
+/* A health rule. The first match decides; without one, the object is healthy. */
 struct rule {
     enum health health;
-    const char *unmet;          /* a condition that is present and not true; NULL ends a list */
-    const char *const *reasons; /* of that condition; NULL: any */
-    const char *phase;          /* NULL: any */
+    /* Type of a condition that is present but not True. NULL ends the list. */
+    const char *unmet;
+    const char *const *reasons; /* Reasons of the condition to match, or NULL for any. */
+    const char *phase;          /* Phase to match, or NULL for any. */
     bool if_failing;
 };
 #define REASONS(...) .reasons = ((const char *const[]){__VA_ARGS__, NULL})
-/* Reasons that an update of the agents, or their load, brings for a while. */
+/* Transient reasons that occur while agents are being upgraded or are overloaded. */
 #define AGENT_WAITS                                                                     \
     "NoAgent", "AgentLost", "AgentRestarted", "Busy", "Cancelled", "ResourceExhausted", \
         "Unavailable"
@@ -75,7 +76,10 @@ static const struct rule exports[] = {
     {FAILED, .unmet = "Proven",
      REASONS("Damaged", "InvalidSchedule", "DrillOverdue", "DrillFailed")},
     {FAILED, .unmet = "Held", REASONS("BackupNotFound", "BackupIncomplete")},
-    /* The schedule of snapshots fails, or else is suspended. */
+    /*
+     * For an export of scheduled snapshots, SourceNotReady means that the schedule is failing
+     * or suspended.
+     */
     {FAILED, .unmet = "Ready", REASONS("SourceNotReady"), .if_failing = true},
     {CURRENT, .unmet = "Ready", REASONS("SourceNotReady"), .phase = "Scheduled"},
     {CURRENT, .unmet = "Ready", REASONS("OnSchedule", "Expired")},
@@ -88,8 +92,8 @@ static const struct rule exports[] = {
 };
 
 /*
- * The next two kinds get no Reconciling. kstatus reads that from Ready, and clients of CDI see
- * no further condition unless something fails.
+ * DataVolumes and DataSources get no Reconciling condition. kstatus derives that from Ready,
+ * and CDI's clients see no extra condition unless something fails.
  */
 static const struct rule datavolumes[] = {
     {FAILED, .unmet = "Running", REASONS("Error", "ImagePullFailed", "ChecksumError")},
@@ -132,7 +136,7 @@ static const struct rule *const rules[DC_KUBE_KINDS] = {
     [DC_KUBE_STORAGEPROFILE] = none,
 };
 
-/* --- Judging --- */
+/* --- Applying the rules --- */
 
 struct verdict {
     enum health health;
@@ -169,7 +173,10 @@ static struct verdict apply_rules(const struct rule *r, const json_t *status, bo
 static struct verdict judge_status(enum dc_kube_kind kind, const json_t *object,
                                    const json_t *status, bool is_failing)
 {
-    /* The cache may write an Import's status before the probe does. Two sources have no probe. */
+    /*
+     * The cache controller may write an Import's status before the source is probed. Blank and
+     * backup sources are never probed.
+     */
     if (kind == DC_KUBE_IMPORT && dc_json_int(find_condition(status, "Probed"), GENERATION) !=
                                       dc_json_int(object, "metadata.generation"))
         return dc_json_at(object, "spec.blank") || dc_json_at(object, "spec.backup")
@@ -182,7 +189,10 @@ static struct verdict judge_status(enum dc_kube_kind kind, const json_t *object,
 
 /* --- The status --- */
 
-/* The copy has its own list of conditions, since that of status may belong to a cache. */
+/*
+ * Copy a status without its health fields. The conditions array is rebuilt, since the original
+ * may belong to a cached object.
+ */
 static json_t *copy_without_health(const json_t *status)
 {
     dc_autojson json_t *copy = json_object();
@@ -191,7 +201,7 @@ static json_t *copy_without_health(const json_t *status)
 
     if (json_object_update(copy, (json_t *)(uintptr_t)status) != 0)
         return NULL;
-    (void)json_object_del(copy, GENERATION); /* both may be absent */
+    (void)json_object_del(copy, GENERATION);
     (void)json_object_del(copy, "conditions");
     json_array_foreach (json_object_get(status, "conditions"), i, condition)
         if (!dc_json_text_is(condition, "type", RECONCILING) &&
@@ -209,8 +219,8 @@ json_t *dc_health_add(enum dc_kube_kind kind, const json_t *object, const json_t
 
     dc_autojson json_t *whole = copy_without_health(status);
     /*
-     * The spec of a DataVolume never changes. And the controller of 0.1.0, which merges its status,
-     * would write without end beside a field that it does not know.
+     * DataVolumes get no observedGeneration. Their spec is immutable, and the 0.1.0 controller,
+     * which merge-patches the status, would rewrite it endlessly because of the unknown field.
      */
     json_t *generation =
         kind == DC_KUBE_DATAVOLUME ? NULL : dc_json_at(object, "metadata.generation");
@@ -221,7 +231,10 @@ json_t *dc_health_add(enum dc_kube_kind kind, const json_t *object, const json_t
     if (verdict.health == CURRENT)
         return dc_steal(whole);
 
-    /* The time of Reconciling says how long the current step has lasted: see runtime/activity.h. */
+    /*
+     * Reset the timestamp of Reconciling when its reason changes, so that it shows how long the
+     * current step has taken. See runtime/activity.h.
+     */
     const json_t *before = json_object_get(object, "status");
     const bool continues =
         verdict.health == FAILED ||
@@ -229,7 +242,8 @@ json_t *dc_health_add(enum dc_kube_kind kind, const json_t *object, const json_t
     json_t *condition = dc_condition_make(
         verdict.health == FAILED ? STALLED : RECONCILING, true, verdict.reason, verdict.message,
         continues ? json_object_get(before, "conditions") : NULL, now);
-    (void)json_object_del(condition, "lastHeartbeatTime"); /* only CDI's kinds could store it */
+    /* Only CDI's kinds have this field. */
+    (void)json_object_del(condition, "lastHeartbeatTime");
     return dc_json_append(whole, "conditions", condition) ? dc_steal(whole) : NULL;
 }
 
@@ -242,9 +256,9 @@ bool dc_status_is_stored(const json_t *object, const json_t *status)
 }
 
 /*
- * The generation alone is not worth a write in two cases. A status without one may be under the
- * CRD of an earlier release, which drops it each time. And a deletion counts as a generation,
- * although no tool asks for the health after it.
+ * Skip a write that changes only observedGeneration in two cases. If the stored status lacks
+ * the field, an old CRD may be dropping it each time. And deletion increments the generation,
+ * but no tool checks the health afterwards.
  */
 bool dc_status_needs_write(const json_t *object, const json_t *status)
 {
@@ -258,7 +272,7 @@ bool dc_status_needs_write(const json_t *object, const json_t *status)
                         json_object_get(status, "conditions")));
 }
 
-/* --- Objects at rest --- */
+/* --- Refreshing the health of finished objects --- */
 
 bool dc_health_is_stale(enum dc_kube_kind kind, const json_t *object)
 {

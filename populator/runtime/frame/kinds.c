@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/frame/kinds.c - a table of the kinds that are cached, and what is taken out of those
- * that are large or many.
+ * runtime/frame/kinds.c - the cache settings of each kind, and the fields that are dropped to
+ * save memory.
  */
 #include "runtime/frame/kinds.h"
 
@@ -13,16 +13,19 @@
 #include "runtime/names.h"
 #include "runtime/process/runtime.h"
 
-/* Objects in a page of a list: their trees and the text are there at once, of each kind. */
+/* List page size. For each kind, a whole page is in memory both as text and parsed. */
 #define PAGE 100
-/* The annotation of `kubectl apply` has a whole schema. */
+/* CRD metadata is large, because kubectl's last-applied annotation contains the schema. */
 #define PAGE_OF_CRDS 10
-/* Their text is not there at once, and their trees are small. */
+/* Pods can use larger pages, since they are streamed and few fields are kept. */
 #define PAGE_OF_PODS 500
-/* Trees that are kept of a packed kind, so that what is in use is not parsed again and again. */
+/*
+ * Number of parsed objects to keep for kinds stored as text, so that active ones are not parsed
+ * repeatedly.
+ */
 #define WARM 64
 
-/* --- What is taken out --- */
+/* --- Dropping unneeded fields --- */
 
 static void trim_claim(json_t *claim)
 {
@@ -38,7 +41,7 @@ static void trim_annotations(json_t *object)
     (void)json_object_del(json_object_get(object, "metadata"), "annotations");
 }
 
-/* keys ends with NULL. */
+/* Delete all fields except those in the NULL-terminated list `keys`. */
 static void keep_members(json_t *object, const char *const *keys)
 {
     const char *key;
@@ -55,7 +58,7 @@ static void keep_members(json_t *object, const char *const *keys)
     }
 }
 
-/* Nodes are not packed, because placing a volume looks at all of them. */
+/* Trim Nodes instead of storing them as text, because placing a volume reads all of them. */
 static void trim_node(json_t *node)
 {
     json_t *info = dc_json_at(node, "status.nodeInfo");
@@ -78,14 +81,14 @@ static void trim_event(json_t *event)
         (void)json_object_del(event, unread[i]);
 }
 
-/* --- The table --- */
+/* --- Settings of each kind --- */
 
 #define NAMED(name) "metadata.name=" name
 
 /* A kind without a row is cached whole, in all namespaces. */
 static const struct {
-    bool many;     /* thousands, of which few are looked at */
-    bool optional; /* a cluster may lack it */
+    bool many;     /* There may be thousands, of which few are read, so store them as text. */
+    bool optional; /* The cluster may not serve this kind. */
     void (*trim)(json_t *object);
     enum { EVERYWHERE, SYSTEM, HIDDEN } where;
     const char *fields;
@@ -137,7 +140,7 @@ struct dc_kube_watch_spec dc_kind_spec(enum dc_kube_kind kind,
     struct dc_kube_watch_spec spec = {
         .kind = kind,
         .field_selector = kinds[kind].fields,
-        /* Who uninstalls may have deleted any of them. */
+        /* During an uninstall, any CRD may already have been deleted. */
         .optional = kinds[kind].optional || (config && config->release),
         .packed = kinds[kind].many ? WARM : 0,
         .trim = kinds[kind].trim,

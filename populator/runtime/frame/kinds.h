@@ -5,6 +5,9 @@
 
 struct dc_runtime_config;
 
-/* Borrows from config. Without one, a kind of one namespace is of all. */
+/*
+ * Return the watch settings for a kind, which borrow from `config`. If that is NULL, all
+ * namespaces are watched.
+ */
 struct dc_kube_watch_spec dc_kind_spec(enum dc_kube_kind kind,
                                        const struct dc_runtime_config *config);

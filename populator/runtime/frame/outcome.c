@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/frame/outcome.c - putting an outcome together. Nothing here leaves the process. */
+/* runtime/frame/outcome.c - builds the result of a reconcile. Does no I/O. */
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -26,7 +26,7 @@ void dc_outcome_done(struct dc_outcome *out)
     *out = (struct dc_outcome){0};
 }
 
-/* Takes value. */
+/* Take ownership of `value` until the outcome is freed. */
 static json_t *hold_value(struct dc_outcome *out, json_t *value)
 {
     if (!out->held)
@@ -71,7 +71,8 @@ void dc_set_condition(struct dc_outcome *out, const struct dc_view *v, const jso
 void dc_add_event(struct dc_outcome *out, enum dc_kube_event_type type, const char *reason,
                   const char *fmt, ...)
 {
-    char message[2 * DC_KUBE_EVENT_MESSAGE]; /* the recorder cuts it, and mends its UTF-8 */
+    /* The Event recorder truncates the message and repairs invalid UTF-8. */
+    char message[2 * DC_KUBE_EVENT_MESSAGE];
     va_list args;
 
     va_start(args, fmt);
@@ -97,7 +98,7 @@ void dc_add_request(struct dc_outcome *out, const struct dc_kube_request *reques
     const bool has_body =
         r.verb != DC_KUBE_GET && r.verb != DC_KUBE_LIST && r.verb != DC_KUBE_DELETE;
 
-    /* Before the body is given up: they may be borrowed from it. */
+    /* Copy the strings before handing over the body, since they may point into it. */
     for (size_t i = 0; i < DC_LEN(texts); i++)
         if (*texts[i])
             *texts[i] = json_string_value(hold_value(out, json_string_nocheck(*texts[i])));

@@ -1,20 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/frame/reconciler.h - the frame of all controllers: a table, and a function from what
- * is observed to an outcome.
+ * runtime/frame/reconciler.h - the controller framework. A reconciler is a function from the
+ * observed state to an outcome, which the runtime applies.
  *
- *     something that an entry has read changes, its time has come, or its requests are answered ->
- *     reconcile(view, object, state) -> outcome -> the runtime carries it out, in this order:
- *         add the finalizer -> write the status -> events -> requests and job, all at once -> remove the finalizer
+ * Each reconciled object has a work queue entry. It is reconciled when something that it has
+ * read changes, its timer fires, or its requests finish. The outcome is applied in this order:
  *
- * Each step is taken only when the one before has succeeded, so the status is stored before what it announces is done.
- * An entry is never reconciled while its outcome is being carried out. Answers are sorted in one way:
+ *     1. add the finalizer
+ *     2. write the status
+ *     3. record Events
+ *     4. send all requests and start the job, concurrently
+ *     5. remove the finalizer
  *
- *     done; a read that finds nothing      reconcile again at once
- *     exists, not found, conflict          somebody was faster: when the caches show it, or after 1 s, doubled up to 30 s
- *     anything else                        a failure: logged, and tried again after 50 ms, doubled up to 30 s
+ * Each step runs only if the previous one succeeded, so the status is stored before the action
+ * that it announces. The entry is not reconciled in the meantime. The responses determine the
+ * next reconcile:
  *
- * Nothing is reconciled before all kinds in the table have their first list, nor without the Lease. All is on one thread.
+ *     success, or a read that finds nothing   immediately
+ *     already exists, not found, conflict     when the cache changes, or after 1 s to 30 s
+ *     any other error, which is logged        after 50 ms to 30 s
+ *
+ * Both delays double on repetition. Nothing is reconciled until all caches are synced and the
+ * process holds the Lease. Everything runs on one thread.
  */
 #pragma once
 #include <stdbool.h>
@@ -26,169 +33,244 @@
 #include "runtime/frame/view.h"
 
 struct dc_series;
-struct dc_work; /* a controller that runs */
+struct dc_work; /* A running controller. */
 
 /* --- The outcome --- */
 
 /*
- * What is no request to the API server, such as a call to an agent. It is the first member of a struct from malloc that has
- * its arguments and its result, and the runtime frees it after the reconcile that sees it as view->job.
+ * Asynchronous work other than an API request, such as a call to an agent. Embed it first in a
+ * malloc'd struct with the arguments and result. The runtime frees that after the reconcile
+ * that receives it as view->job.
  */
 struct dc_side_job {
-    /* Unless it fails, dc_job_done() follows, though not from inside. */
+    /*
+     * Start the job. On success, dc_job_done() must be called later, but not from within this
+     * call.
+     */
     int (*start)(struct dc_side_job *job, void *context, struct dc_err *err);
-    /* Cancels it if it runs, and frees what it holds. Called once, also if it was never started. */
+    /*
+     * Cancel the job if it is running, and free its resources. Called once, even if it never
+     * started.
+     */
     void (*clear)(struct dc_side_job *job);
-    uint64_t timeout_ms; /* then it is cancelled, and a failure; 0: 10 minutes */
-    bool interruptible;  /* it is cancelled when the entry's object is deleted */
-    void *entry;         /* the runtime's */
+    uint64_t timeout_ms; /* The job is cancelled and fails after this time; 0 for 10 minutes. */
+    bool interruptible;  /* Cancel the job when the reconciled object is deleted. */
+    void *entry;         /* Private to the runtime. */
 };
-/* failure NULL: reconcile again at once. A job that judges its own errors keeps them in its struct and passes NULL. */
+/*
+ * Finish a job. If `failure` is NULL, the object is reconciled again immediately. A job that
+ * handles its own errors stores them in its struct and passes NULL.
+ */
 void dc_job_done(struct dc_side_job *job, const struct dc_err *failure);
 
-/* All zeros: nothing to do until something changes that was read. */
+/*
+ * The result of a reconcile. If it stays zeroed, nothing is done until something that was read
+ * changes.
+ */
 struct dc_outcome {
     enum { DC_FINALIZER_AS_IS, DC_FINALIZER_ADD, DC_FINALIZER_REMOVE } finalizer;
-    /* Owned; see dc_set_status(). Written whole if it differs, and only onto the version of the object that was seen. */
+    /*
+     * The new status, owned; see dc_set_status(). It replaces the stored one if it differs,
+     * provided that the object has not changed since it was read.
+     */
     json_t *status;
-    bool is_failing; /* for health.c, where a wait and a failure have the same reason */
-    struct dc_series *counted; /* one is added to it when the status has changed */
+    /* Tells health.c that this is a failure, where waiting has the same reason. */
+    bool is_failing;
+    struct dc_series *counted; /* Optional counter to increment when the status changes. */
 
-    int step;      /* comes back as view->step with the answers */
-    bool tolerant; /* refusals (4xx) are answers like any other: no failure, no back-off */
-    struct dc_side_job *job; /* see dc_start_job() */
+    int step;      /* A tag that is passed back as view->step with the responses. */
+    bool tolerant; /* Treat 4xx responses as ordinary results, without logging or backoff. */
+    struct dc_side_job *job; /* Set with dc_start_job(). */
 
-    uint64_t
-        wake_ms; /* see dc_wake_in(). Every entry is woken after 10 minutes, as clocks can be set */
-    bool finished; /* not even then: only a change wakes it */
-    bool
-        forget; /* of a reconciler whose entries outlive their objects: free this one, once the rest is done */
-    struct dc_err
-        failure; /* not DC_OK: after status and events, back off as after a failed request */
+    /*
+     * Requeue delay; see dc_wake_in(). Objects are also resynced every 10 minutes, in case the
+     * clock jumps.
+     */
+    uint64_t wake_ms;
+    bool finished; /* Skip the periodic resync, and reconcile only after a change. */
+    /*
+     * Free the queue entry once the outcome is applied. Only for reconcilers with `outlives`.
+     */
+    bool forget;
+    /* If set, write the status and Events, and then back off as after a failed request. */
+    struct dc_err failure;
 
-    /* Written by the functions below. */
+    /* The remaining fields are set by the functions below. */
     struct dc_kube_request *requests;
     size_t n_requests;
-    json_t *events; /* [{"type", "reason", "message"}] */
+    json_t *events; /* Array of {"type", "reason", "message"}. */
     json_t *held;
     const char *awaited;
     uint64_t awaited_since_ms;
-    bool incomplete; /* out of memory */
+    bool incomplete; /* Memory ran out, so the outcome must not be applied. */
 };
-void dc_outcome_done(struct dc_outcome *out); /* for tests: the runtime frees its own */
+/* Free an outcome. Only tests need this, since the runtime frees its own. */
+void dc_outcome_done(struct dc_outcome *out);
 
-/* Functions that take a json_t steal it. Where one is NULL for want of memory, the outcome is a failure and nothing is done. */
+/*
+ * Set the new status. This and the following functions take ownership of their non-const json_t
+ * argument. If it is NULL because memory ran out, the reconcile fails and nothing is applied.
+ */
 void dc_set_status(struct dc_outcome *out, json_t *status);
 /*
- * Sets a condition in out->status, which begins as a copy of object's if it is not set. Its times stay while it does not change.
- * CDI's kinds get lastHeartbeatTime.
+ * Set a condition in out->status, which starts as a copy of the object's status if unset. An
+ * unchanged condition keeps its timestamps. CDI's kinds also get lastHeartbeatTime.
  */
 void dc_set_condition(struct dc_outcome *out, const struct dc_view *v, const json_t *object,
                       const char *type, bool is, const char *reason, const char *message);
-/* On the entry's object. The events that were sent last are not sent again, until the entry has rested without any. */
+/*
+ * Record an Event on the reconciled object. The same Events are not sent twice in a row, unless
+ * a reconcile without Events, requests or a job came in between.
+ */
 void dc_add_event(struct dc_outcome *out, enum dc_kube_event_type type, const char *reason,
                   const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 
-/* The data of a Secret in a body are overwritten when the outcome is done with. Any request: its texts are copied, and body, which may be NULL where the verb has none, takes the place of its own. */
+/*
+ * Add an arbitrary API request, copying its strings. `body` replaces request->body, and may be
+ * NULL for verbs without one. A Secret's data is wiped when the outcome is freed.
+ */
 void dc_add_request(struct dc_outcome *out, const struct dc_kube_request *request,
                     json_t *body);
-/* From the API server itself, for what is not cached or must not be stale. */
+/* Get an object directly from the API server, if it is not cached or must not be stale. */
 void dc_read(struct dc_outcome *out, enum dc_kube_kind kind, const char *ns, const char *name);
-/* In the namespace that object names. */
+/* Create the object in the namespace given in its metadata. */
 void dc_create(struct dc_outcome *out, enum dc_kube_kind kind, json_t *object);
-/* These three hold for object's UID only. Objects with data are deleted by storage/destroy.h. */
+/*
+ * Delete, merge-patch or JSON-patch an object, with its UID as a precondition. Objects that
+ * hold data must be deleted through storage/destroy.h.
+ */
 void dc_delete(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *object);
 void dc_merge(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *object,
               json_t *patch);
+/* Consumes the patch's operations. */
 void dc_patch(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *object,
-              struct dc_kube_patch *patch); /* takes its operations */
-/* Takes job. One for each outcome. */
+              struct dc_kube_patch *patch);
+/* Start a job, taking ownership of it. An outcome can have only one. */
 void dc_start_job(struct dc_outcome *out, struct dc_side_job *job);
 
-/* At the latest then; of several calls the earliest counts. 0 is ignored. */
+/*
+ * Reconcile again after at most `ms`. The shortest delay of several calls wins, and 0 is
+ * ignored.
+ */
 void dc_wake_in(struct dc_outcome *out, uint64_t ms);
 /*
- * The entry waits for `what`, a static text, and is woken after limit_ms. True: it has waited that long, in each reconcile
- * since the first. A new process begins to count again; a deadline that must hold belongs in the status.
+ * Track a wait, identified by the static string `what`, and requeue for its timeout. Returns
+ * true once consecutive reconciles have waited for `limit_ms`. A controller restart resets the
+ * time, so store strict deadlines in the status.
  */
 bool dc_is_overdue(struct dc_outcome *out, const struct dc_view *v, const char *what,
                    uint64_t limit_ms);
 
-/* --- The table --- */
+/* --- Declaring watches and reconcilers --- */
 
 /* A kind that a controller reads. */
 struct dc_watch {
     enum dc_kube_kind kind;
-    bool
-        incidental; /* work begins without its first list: roles may not allow it, or it only adds to messages */
-    /* Optional. False: this modification wakes nobody, such as a node's heartbeat. */
+    /*
+     * Start without waiting for this cache to sync, because RBAC may deny it or it only
+     * improves messages.
+     */
+    bool incidental;
+    /*
+     * Optional. Return false for updates that should trigger no reconcile, such as a Node's
+     * heartbeat.
+     */
     bool (*matters)(const json_t *old, const json_t *now);
-    /* Optional, for what must not be missed between two reconciles. old or now may be NULL. Also without the Lease. */
+    /*
+     * Optional. Called for every change, even on a standby controller, for transitions that
+     * reconciles could miss. `old` or `now` may be NULL.
+     */
     void (*changed)(void *context, const json_t *old, const json_t *now);
 };
 
-/* Objects that name their entry, which they make if there is none: what a crash has left behind is found so. */
+/*
+ * A kind whose objects reference the key of their owner's queue entry. A missing entry is
+ * created, so that leftovers are found after a crash.
+ */
 struct dc_owned {
     enum dc_kube_kind kind;
-    /* Pure. Calls dc_keys_add(ret, NULL, key) for each. */
+    /* Calls dc_keys_add(ret, NULL, key) for each owner. Must have no side effects. */
     void (*owners)(const struct dc_runtime_config *config, const json_t *object,
                    struct dc_keys *ret);
 };
 
 struct dc_reconciler {
-    enum dc_kube_kind kind; /* there is an entry for each of its objects */
-    /* Optional: only for these. */
+    enum dc_kube_kind kind; /* Each object of this kind gets a queue entry. */
+    /* Optional. Reconcile only the objects for which this returns true. */
     bool (*selects)(const struct dc_runtime_config *config, const json_t *object);
-    bool
-        single; /* there is one entry instead, with the key "" and no object; kind is not used */
-    /* An entry stays when its object is gone (NULL) or not selected any more, until the outcome says to forget it. */
+    /* Use a single queue entry with the key "" and no object. `kind` is ignored. */
+    bool single;
+    /*
+     * Keep reconciling after the object is deselected or deleted (it is then NULL), until an
+     * outcome sets `forget`.
+     */
     bool outlives;
-    const struct dc_owned *owned; /* only where entries outlive their objects */
+    const struct dc_owned *owned; /* Requires `outlives`. */
     size_t n_owned;
 
-    const char *finalizer;     /* optional */
-    const char *log_key;       /* under which the log has the entry's key */
-    const char *failure_event; /* optional: the reason of a Warning for each failure */
+    const char *finalizer; /* Optional. The finalizer that outcomes add and remove. */
+    const char *log_key;   /* Name of the log field for the object's key. */
+    /* Optional. Reason of the Warning Event that is recorded for each failure. */
+    const char *failure_event;
 
-    size_t state_size; /* what an entry remembers: zeros at first, and in a new process */
-    /* Optional: frees what the state holds. Also when the process ends. */
+    /* Size of the in-memory state of each object, which starts zeroed in every process. */
+    size_t state_size;
+    /* Optional. Frees the resources in an object's state. Also called at exit. */
     void (*clear)(void *context, void *state);
 
-    /* Decides. It starts nothing and reads no clock; it may change state, and what its controller keeps in memory. */
+    /*
+     * Compute the outcome. This must not do I/O or read a clock, but may change `state` and the
+     * controller's context.
+     */
     void (*reconcile)(struct dc_view *view, const json_t *object, void *state,
                       struct dc_outcome *out);
-    /* Optional, right after each reconcile: for what must go on when the API server does not answer, such as a thaw. */
+    /*
+     * Optional. Called right after each reconcile, for actions that must run even if the API
+     * server is down, such as thawing a file system.
+     */
     void (*act)(void *context, const json_t *object, void *state);
 };
 
-/* --- For what a controller does outside its reconciles: streams, timers, metrics --- */
+/* --- For use outside a reconcile, as by streams, timers and metrics --- */
 
 struct dc_runtime *dc_work_runtime(const struct dc_work *work);
-/* To be closed with dc_view_close(). What it reads wakes nobody. */
+/* Open a view whose reads trigger no reconciles. Close it with dc_view_close(). */
 struct dc_view dc_work_view(const struct dc_work *work);
-/* It reconciles: its caches are filled, and the process leads. */
+/*
+ * Whether the controller is reconciling: its caches are synced, and the process is the leader.
+ */
 bool dc_work_is_active(const struct dc_work *work);
 
-/* Nothing happens if there is no such entry. */
+/* Queue a reconcile for `key`. Does nothing if the key has no entry. */
 void dc_wake(struct dc_work *work, const struct dc_reconciler *r, const char *key);
 /* Cancels the entry's job if that is interruptible. The entry is then reconciled again. */
 void dc_interrupt_job(struct dc_work *work, const struct dc_reconciler *r, const char *key);
-/* Makes the entry if there is none. Only where entries outlive their objects. Its state; NULL: out of memory. */
+/*
+ * Like dc_wake(), but create a missing entry, which requires `outlives`. Returns the entry's
+ * state, or NULL if out of memory.
+ */
 void *dc_wake_or_add(struct dc_work *work, const struct dc_reconciler *r, const char *key);
-/* All entries of the controller that have called dc_view_follow() with it. */
+/*
+ * Queue a reconcile for every object of this controller that has subscribed to `topic` with
+ * dc_view_follow().
+ */
 void dc_wake_topic(struct dc_work *work, const char *topic);
 
-/* NULL: no such entry. */
+/* Return the in-memory state for `key`, or NULL if it has no entry. */
 void *dc_work_state(const struct dc_work *work, const struct dc_reconciler *r, const char *key);
-/* For gauges: the state after this one, or for NULL the first. NULL: no more. */
+/*
+ * Iterate over the states of all entries, as for gauges. Pass NULL to get the first; returns
+ * NULL at the end.
+ */
 void *dc_work_next(const struct dc_work *work, const struct dc_reconciler *r,
                    const void *state);
 const char *dc_work_key(const void *state);
 
 struct dc_work_stats {
     size_t entries;
-    size_t ready, delayed, running; /* wait for their turn; for a time; are being carried out */
-    uint64_t oldest_ms;             /* how long the first that is ready has waited */
-    uint64_t retries;               /* failures, since the start */
+    /* Entries that are due, scheduled for later, and being applied. */
+    size_t ready, delayed, running;
+    uint64_t oldest_ms; /* Longest wait among the entries that are due. */
+    uint64_t retries;   /* Total failures since the controller started. */
 };
 struct dc_work_stats dc_work_stats(const struct dc_work *work, const struct dc_reconciler *r);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/frame/states.c - indexes objects by state, so that a scrape parses only those that fail. */
+/*
+ * runtime/frame/states.c - indexes objects by state, so that a scrape parses only those that
+ * fail.
+ */
 #include "runtime/frame/states.h"
 
 #include "runtime/frame/work.h"

@@ -6,6 +6,6 @@
 
 /* Sets the gauges of the kinds that the controller reconciles. They are 0 unless it leads. */
 void dc_measure_states(const struct dc_work *work);
-/* For a kind whose state is not in the caches. */
+/* Set the gauges directly, for a kind whose states cannot be derived from the caches. */
 void dc_set_state_gauges(const struct dc_work *work, enum dc_kube_kind kind,
                          const size_t counts[DC_STATES]);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/frame/turn.c - one outcome is carried out step by step, its answers are sorted, and
- * its entry is queued again.
+ * runtime/frame/turn.c - applies the outcome of one reconcile (a "turn") step by step,
+ * classifies the responses, and requeues the object.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -20,36 +20,39 @@
 #define RESYNC_MS 600000
 #define JOB_MS    600000
 
-/* Where somebody undoes each write at once, an entry writes no more often than this, after a first burst. */
+/*
+ * Minimum interval between one object's writes after an initial burst, in case something else
+ * reverts each of them.
+ */
 #define PACE_MS  250
 #define BURST_MS (40 * (uint64_t)PACE_MS)
 
 static const struct dc_backoff after_failure = {.base_ms = 50, .cap_ms = 30000};
-/* The first is longer than any watch is behind that works. */
+/* Backoff after a conflict. The first delay exceeds the lag of any healthy watch. */
 static const struct dc_backoff after_overtaking = {.base_ms = 1000, .cap_ms = 30000};
 
 enum stage { ADD_FINALIZER, WRITE_STATUS, SEND_REQUESTS, REMOVE_FINALIZER, ENDED };
 
 struct call {
     struct dc_turn *turn;
-    struct dc_kube_call *call; /* NULL: answered, or not started */
-    char version[24];          /* that the cache had of its object when it was sent */
+    struct dc_kube_call *call; /* NULL unless the request is in flight. */
+    char version[24]; /* The object's cached resourceVersion when the request was sent. */
 };
 
 struct dc_turn {
     struct dc_entry_head *entry;
     struct dc_outcome out;
-    json_t *object; /* as the last write has left it */
+    json_t *object; /* The reconciled object, as returned by the last write. */
     enum stage stage;
-    struct dc_kube_request own; /* of the finalizer or the status */
+    struct dc_kube_request own; /* The runtime's own request for the finalizer or the status. */
     struct call own_call, *calls;
-    struct dc_answer *answers; /* NULL: the requests were not sent */
-    size_t waiting;            /* requests and job */
+    struct dc_answer *answers; /* NULL if the requests were not sent. */
+    size_t waiting;            /* Number of unfinished requests and jobs. */
     bool job_runs;
-    bool progressed; /* something was done or read: look again at once */
-    bool changed;    /* ... and not only read */
-    bool overtaken;  /* somebody was faster, or a write has changed nothing */
-    bool stopped;    /* the next stage is not taken */
+    bool progressed; /* A request or job completed, so reconcile again immediately. */
+    bool changed;    /* A write has changed an object. */
+    bool overtaken;  /* Another writer came first, or a write changed nothing. */
+    bool stopped;    /* Skip the remaining stages. */
     struct dc_err failure;
 };
 
@@ -63,14 +66,17 @@ static const struct dc_reconciler *reconciler_of(const struct dc_turn *t)
     return t->entry->entries->reconciler;
 }
 
-/* --- The entry --- */
+/* --- Requeueing --- */
 
 const char *dc_entry_key(const struct dc_entry_head *e)
 {
     return (const char *)e->state + e->entries->reconciler->state_size;
 }
 
-/* Another controller may do this after the hook of this one has run: the loop must not sleep then. */
+/*
+ * Schedule a reconcile, and arm the timer. Another controller may call this after our
+ * before_sleep() hook has run, and the loop must then not sleep through it.
+ */
 static void queue_entry(struct dc_entry_head *e, uint64_t wait_ms)
 {
     struct dc_work *w = e->entries->work;
@@ -127,7 +133,7 @@ static void report_failure(const struct dc_turn *t)
     e->entries->retries++;
 }
 
-/* The wait after the next of several in a row. */
+/* Return the next backoff delay, and increment the count of consecutive attempts. */
 static uint64_t back_off(const struct dc_backoff *backoff, uint16_t *in_a_row)
 {
     const uint64_t wait_ms = dc_backoff_around_ms(backoff, *in_a_row, (uint8_t)arc4random());
@@ -136,13 +142,13 @@ static uint64_t back_off(const struct dc_backoff *backoff, uint16_t *in_a_row)
     return wait_ms;
 }
 
-/* UINT64_MAX: until something changes. */
+/* Return the delay until the next reconcile, or UINT64_MAX to wait for a change. */
 static uint64_t choose_wait(const struct dc_turn *t)
 {
     struct dc_entry_head *e = t->entry;
     uint64_t wait_ms = t->out.finished ? UINT64_MAX : RESYNC_MS;
 
-    /* Also when something came meanwhile: what has failed is not asked again at once. */
+    /* Back off after a failure even if a change arrived in the meantime. */
     if (t->failure.kind != DC_OK)
         wait_ms = back_off(&after_failure, &e->failures);
     else if (e->again || (t->progressed && !t->overtaken) || e->forgotten)
@@ -178,7 +184,7 @@ static void end_turn(struct dc_turn *t)
         dc_turn_free(dc_steal(e->turn));
 }
 
-/* --- Answers --- */
+/* --- Handling responses --- */
 
 static void fail_turn(struct dc_turn *t, const struct dc_err *err)
 {
@@ -187,7 +193,10 @@ static void fail_turn(struct dc_turn *t, const struct dc_err *err)
     t->stopped = true;
 }
 
-/* NOT_FOUND without a name: the cluster does not have the kind. */
+/*
+ * Whether the error means that another writer came first. A 404 without a name on a create
+ * means instead that the kind is not served.
+ */
 static bool is_overtaken(const struct dc_kube_request *request,
                          const struct dc_kube_reply *reply)
 {
@@ -196,7 +205,10 @@ static bool is_overtaken(const struct dc_kube_request *request,
             (request->verb != DC_KUBE_CREATE || dc_json_str(reply->body, "details.name")));
 }
 
-/* Whether it has changed something. */
+/*
+ * Record a response in the cache and in the turn's flags. Returns whether the request changed
+ * an object.
+ */
 static bool sort_answer(const struct call *call, const struct dc_kube_request *request,
                         const struct dc_kube_reply *reply)
 {
@@ -332,7 +344,7 @@ static void start_job(struct dc_turn *t)
     queue_entry(t->entry, job_timeout_ms(job));
 }
 
-/* --- Stages. Each answers whether something is under way --- */
+/* --- The stages. Each returns whether it has started asynchronous work --- */
 
 static int start_call(struct dc_turn *t, struct call *call,
                       const struct dc_kube_request *request, dc_kube_done_fn *done,
@@ -382,7 +394,10 @@ static bool change_finalizer(struct dc_turn *t, bool add)
            patch_object(t, NULL, &p);
 }
 
-/* A status that was made from a stale cache must not undo a later one. */
+/*
+ * Write the status with a resourceVersion precondition, so that one computed from a stale cache
+ * cannot overwrite a newer one.
+ */
 static bool write_status(struct dc_turn *t)
 {
     if (!t->object || !t->out.status || !dc_status_needs_write(t->object, t->out.status))
@@ -457,7 +472,7 @@ static void take_stages(struct dc_turn *t)
     end_turn(t);
 }
 
-/* --- Begun and freed --- */
+/* --- Starting and freeing a turn --- */
 
 void dc_turn_begin(struct dc_entry_head *e, const json_t *object, struct dc_outcome *out)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/frame/view.c - reads from the caches that hold their objects and leave their marks.
+ * runtime/frame/view.c - cache lookups that keep their results alive and record dependencies.
  */
 #include "runtime/frame/view.h"
 
@@ -63,7 +63,10 @@ static void note_read(struct dc_view *v, uint64_t mark)
     v->reads[v->n_reads++] = mark;
 }
 
-/* A kind that only another controller watches would work by luck. */
+/*
+ * Assert that this controller has declared the kind. Otherwise it would work only while another
+ * controller happens to watch it.
+ */
 static const struct dc_kube_cache *cache_of(const struct dc_view *v, enum dc_kube_kind kind)
 {
     assert(v->kinds & DC_KIND_BIT(kind));
@@ -112,7 +115,7 @@ const char *dc_view_gateway_ca(struct dc_view *v)
     return dc_caches_gateway_ca(v->caches);
 }
 
-/* --- Several --- */
+/* --- Several objects --- */
 
 struct named {
     const char *ns, *name;
@@ -127,7 +130,10 @@ static int compare_names(const void *a, const void *b)
     return order != 0 ? order : strcmp(one->name, other->name);
 }
 
-/* Takes objects. What is decided must not depend on the order in which a watch has brought them. */
+/*
+ * Sort the array and hand it to the view. Decisions must not depend on the order of watch
+ * events.
+ */
 static const json_t *hold_sorted(struct dc_view *v, json_t *objects)
 {
     const size_t n = json_array_size(objects);

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/frame/view.h - what a reconciler sees: the cluster as the caches have it, the time,
- * and what came of its last outcome.
+ * runtime/frame/view.h - the input of a reconcile: the cached objects, the time, and the
+ * results of the previous outcome.
  *
- * The view notes what is read, also what is looked for in vain, and the entry is reconciled again when any of that changes.
- * Objects are immutable, and valid until the view is closed; json_incref() keeps one longer. What this process has written,
- * deleted or read by name is in the caches as soon as the API server has answered. Changes by others may be late.
+ * The view records every lookup, including unsuccessful ones, and the object is reconciled
+ * again when any of their results changes. Objects are immutable and valid until the view is
+ * closed; use json_incref() to keep one longer. This process's own writes, deletions and GETs
+ * are cached as soon as the response arrives. Changes by others may lag.
  */
 #pragma once
 #include <stdbool.h>
@@ -19,89 +20,123 @@
 
 struct dc_side_job;
 
-/* As struct dc_kube_reply. The data of a Secret are overwritten after the reconcile: copy what is to be kept. */
+/*
+ * The response to a request, as in struct dc_kube_reply. A Secret's data is wiped after the
+ * reconcile, so copy what you need.
+ */
 struct dc_answer {
     enum dc_kube_answer answer;
-    json_t *body; /* NULL: nothing readable came */
+    json_t *body; /* NULL if there was no parsable response. */
     struct dc_err err;
 };
 
 struct dc_view {
     const struct dc_runtime_config *config;
-    void *context;      /* the controller's: see struct dc_controller */
-    const char *key;    /* of the entry: the UID of its object        */
-    const json_t *gone; /* where the object is NULL: its last version, if that was seen */
+    void *context;      /* The controller's shared context; see struct dc_controller. */
+    const char *key;    /* The queue key, which is the reconciled object's UID. */
+    const json_t *gone; /* If the object has been deleted: its last known version, or NULL. */
 
-    uint64_t now_ms; /* monotonic */
+    uint64_t now_ms; /* Monotonic time. */
     int64_t wall_ms;
-    char now[DC_RFC3339_SIZE]; /* the wall time, in seconds */
-    uint8_t jitter;            /* random */
+    char now[DC_RFC3339_SIZE]; /* Wall-clock time, with a precision of seconds. */
+    uint8_t jitter;            /* A random value for spreading out retries. */
 
-    /* Once, after the requests and the job of an outcome have ended. Else 0 and NULL, also if they were never sent. */
-    int step;                        /* what that outcome called them */
-    const struct dc_answer *answers; /* in the order of the requests  */
+    /*
+     * Results of the previous outcome, set in the first reconcile after its requests and job
+     * have finished. Otherwise zero, as also if they were never sent.
+     */
+    int step;                        /* The `step` of the previous outcome. */
+    const struct dc_answer *answers; /* The responses, in the order of the requests. */
     size_t n_answers;
-    const struct dc_side_job
-        *job; /* NULL too if it did not start, ran out of time or was interrupted */
+    /* The finished job; NULL if it did not start, timed out or was interrupted. */
+    const struct dc_side_job *job;
 
-    /* The latest failure of a request or job, until one that changes something succeeds or the entry rests. NULL: none. */
+    /*
+     * The last error of a request or job, or NULL. Cleared by a successful change, or by a
+     * reconcile that has no requests or job.
+     */
     const struct dc_err *trouble;
-    unsigned failures;  /* in a row */
-    uint64_t queued_ms; /* how long the entry has waited for its turn */
+    unsigned failures;  /* Number of consecutive failures. */
+    uint64_t queued_ms; /* How long this reconcile waited in the queue after it was due. */
 
-    /* Its own. */
+    /* The remaining fields are private. */
     struct dc_caches *caches;
-    uint64_t kinds; /* DC_KIND_BIT() of those that it may read */
+    uint64_t kinds; /* DC_KIND_BIT() set of the kinds that may be read. */
     json_t *held;
     uint64_t *reads;
     size_t n_reads, reads_max;
-    const char *awaited; /* see dc_is_overdue() */
+    const char *awaited; /* The current wait; see dc_is_overdue(). */
     uint64_t awaited_since_ms;
-    bool incomplete; /* out of memory: the outcome is thrown away */
+    bool incomplete; /* Memory ran out, so the outcome is discarded. */
 };
 
-/* The runtime does both around a reconcile. Code that runs outside one, and tests, open their own. */
+/*
+ * Open and close a view. The runtime does this around each reconcile; tests and other code open
+ * their own.
+ */
 struct dc_view dc_view_open(struct dc_caches *caches, const struct dc_runtime_config *config);
 void dc_view_close(struct dc_view *v);
 
 /*
- * Whether the object's owner is to hear of this answer: the API server has refused the request, or has failed it several times in a
- * row, as it does while an admission webhook is down.
+ * Whether to report this response to the user: the API server rejected the request, or it has
+ * failed repeatedly, as when an admission webhook is down.
  */
 bool dc_is_refusal(const struct dc_view *v, const struct dc_answer *a);
 
-/* The kind must be in the controller's table. NULL: not there; so for a name that is NULL. ns NULL: cluster-scoped. */
+/*
+ * Return a cached object, or NULL if it is missing or `name` is NULL. `ns` is NULL for a
+ * cluster-scoped kind. The controller must have declared the kind.
+ */
 const json_t *dc_view_get(struct dc_view *v, enum dc_kube_kind kind, const char *ns,
                           const char *name);
 const json_t *dc_view_by_uid(struct dc_view *v, enum dc_kube_kind kind, const char *uid);
-/* Whether the cluster has the kind. Of one that it lacks there are no objects. */
+/* Whether the cluster serves the kind. If not, lookups find no objects. */
 bool dc_view_has_kind(struct dc_view *v, enum dc_kube_kind kind);
 
-/* These answer an array, ordered by namespace and name. None of them scans, but the last. */
+/*
+ * Look up objects in an index. This and the next four functions return an array sorted by
+ * namespace and name. Only dc_view_all() scans the cache.
+ */
 const json_t *dc_view_find(struct dc_view *v, const struct dc_index *index, const char *ns,
                            const char *key);
-/* Those that name owner's UID as an owner, in owner's namespace. Users can write such a reference: see I11. */
+/*
+ * Return the objects in the owner's namespace that have an owner reference to its UID. Users
+ * can forge such references, so do not trust them as state.
+ */
 const json_t *dc_view_owned(struct dc_view *v, enum dc_kube_kind kind, const json_t *owner);
-/* label is static. value NULL: with any. */
+/*
+ * Return the objects with a label, which must be a static string. A NULL `value` matches any.
+ */
 const json_t *dc_view_labelled(struct dc_view *v, enum dc_kube_kind kind, const char *ns,
                                const char *label, const char *value);
 const json_t *dc_view_in_namespace(struct dc_view *v, enum dc_kube_kind kind, const char *ns);
-/* For kinds of which there are few: classes, nodes. */
+/*
+ * Return all objects of a kind. Use it only for small kinds, such as StorageClasses and Nodes.
+ */
 const json_t *dc_view_all(struct dc_view *v, enum dc_kube_kind kind);
 
-/* For a count at the start, or a gauge: each object in turn, in no order, valid during the call. It wakes nobody. */
+/*
+ * Visit all objects in arbitrary order, for a gauge or an initial count. Each is valid only
+ * during the callback. No dependency is recorded.
+ */
 void dc_view_each(struct dc_view *v, enum dc_kube_kind kind,
                   void (*visit)(void *arg, const json_t *object), void *arg);
 
-/* How many dc_view_find() would answer, without looking at them. */
+/* Count the objects that dc_view_find() would return, without parsing them. */
 size_t dc_view_count(struct dc_view *v, const struct dc_index *index, const char *ns,
                      const char *key);
 
-/* Who signs the gateway's certificate, PEM; NULL: not we, or it is not there yet. */
+/*
+ * Return the PEM CA bundle of the gateway's certificate, or NULL if Decant does not issue it or
+ * has not yet.
+ */
 const char *dc_view_gateway_ca(struct dc_view *v);
 
-/* Depend on something that is no object, such as a free place on a node: see dc_wake_topic(). */
+/*
+ * Subscribe to a change that is not an API object, such as free capacity on a node. See
+ * dc_wake_topic().
+ */
 void dc_view_follow(struct dc_view *v, const char *topic);
 
-/* Takes value, and keeps it until the view is closed. Answers it. */
+/* Take ownership of `value` until the view is closed, and return it. */
 const json_t *dc_view_hold(struct dc_view *v, json_t *value);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/frame/work.c - the entries of a controller: which there are, what wakes them, and
- * their turns.
+ * runtime/frame/work.c - a controller's work queue: creates entries, tracks their dependencies,
+ * and runs reconciles.
  */
 #include "runtime/frame/work.h"
 
@@ -15,10 +15,13 @@
 #include "runtime/frame/health.h"
 #include "runtime/process/runtime.h"
 
-/* Reconciled in one go before answers are read again: so many, or for so long. Placing one volume among 5,000 nodes takes milliseconds. */
+/*
+ * Maximum number and duration of reconciles before the event loop handles I/O again. Placing
+ * one volume among 5,000 nodes takes milliseconds.
+ */
 #define BATCH    256
 #define BATCH_MS 25
-/* With so many requests of one controller under way it begins nothing new. */
+/* A controller starts no reconciles while it has this many requests in flight. */
 #define CALLS_MAX 256
 
 #define FOR_ENTRIES(all, w)                        \
@@ -42,7 +45,7 @@ static struct dc_entry_head *find_entry(const struct dc_entries *all, const char
     return NULL;
 }
 
-/* NULL: out of memory. */
+/* Create a queue entry, or return NULL if out of memory. */
 static struct dc_entry_head *add_entry(struct dc_entries *all, const char *key)
 {
     const size_t state_size = all->reconciler->state_size, key_size = strlen(key) + 1;
@@ -58,7 +61,10 @@ static struct dc_entry_head *add_entry(struct dc_entries *all, const char *key)
     return e;
 }
 
-/* Without memory the process ends: an object without an entry would never be looked at. */
+/*
+ * Queue a reconcile, creating the entry if needed. Exit if memory runs out, since the object
+ * would otherwise never be reconciled.
+ */
 static struct dc_entry_head *wake_or_add(struct dc_entries *all, const char *key)
 {
     struct dc_entry_head *e = find_entry(all, key);
@@ -88,7 +94,7 @@ static void free_entry(struct dc_entry_head *e)
     struct dc_entries *all = e->entries;
 
     dc_turn_free(e->turn);
-    e->busy = true; /* whatever clear() wakes, this is not queued again */
+    e->busy = true; /* Keep the clear() callback from requeueing this entry. */
     dc_due_remove(&all->queue, &e->due);
     dc_map_remove(&all->by_key, &e->by_key);
     drop_reads(e);
@@ -106,7 +112,10 @@ static int compare_marks(const void *a, const void *b)
     return (one > other) - (one < other);
 }
 
-/* False: out of memory. */
+/*
+ * Replace the entry's dependencies with the lookups that the view recorded. Returns false if
+ * out of memory.
+ */
 static bool keep_reads(struct dc_entry_head *e, struct dc_view *v)
 {
     size_t n = 0;
@@ -127,7 +136,7 @@ static bool keep_reads(struct dc_entry_head *e, struct dc_view *v)
     return e->reads;
 }
 
-/* --- What wakes them --- */
+/* --- Reacting to changes --- */
 
 static void wake_readers(struct dc_work *w, uint64_t mark)
 {
@@ -175,7 +184,10 @@ static void wake_owner(struct dc_keys *keys, const char *ns, const char *key)
         (void)wake_or_add(owners->entries, key);
 }
 
-/* What is gone concerns nobody but who still waits for that. */
+/*
+ * Queue the changed object and its owners. A previous owner is woken only if it still has an
+ * entry.
+ */
 static void follow_change(struct dc_entries *all, const struct dc_change *c)
 {
     const struct dc_runtime_config *config = all->work->runtime->config;
@@ -214,7 +226,7 @@ static void on_change(struct dc_listener *listener, const struct dc_change *c)
         wake_readers(w, c->marks[i]);
 }
 
-/* --- Turns --- */
+/* --- Running reconciles --- */
 
 static void reconcile_entry(struct dc_entry_head *e, const json_t *object, uint64_t due_ms)
 {
@@ -267,7 +279,10 @@ static void take_turn(struct dc_entry_head *e)
         reconcile_entry(e, object, e->due.ms);
 }
 
-/* Of the first reconciler that has one that is due. Else NULL, and *ret_ms is when one will be; UINT64_MAX: never. */
+/*
+ * Return a due entry of the first reconciler that has one. Otherwise return NULL, and set
+ * *ret_ms to the next due time or UINT64_MAX.
+ */
 static struct dc_entry_head *find_due(struct dc_work *w, uint64_t now_ms, uint64_t *ret_ms)
 {
     *ret_ms = UINT64_MAX;
@@ -283,7 +298,7 @@ static struct dc_entry_head *find_due(struct dc_work *w, uint64_t now_ms, uint64
     return NULL;
 }
 
-/* Those of its objects, and of what names an entry. */
+/* Return the kinds that create queue entries: the reconciler's primary and owned kinds. */
 static uint64_t entry_kinds_of(const struct dc_reconciler *r)
 {
     uint64_t kinds = r->single ? 0 : DC_KIND_BIT(r->kind);
@@ -294,7 +309,10 @@ static uint64_t entry_kinds_of(const struct dc_reconciler *r)
     return kinds;
 }
 
-/* Entries are made when the process leads: one that stands by would never forget any. */
+/*
+ * Create entries only after becoming the leader, because a standby process would never free
+ * them.
+ */
 static void begin_entries(struct dc_work *w)
 {
     FOR_ENTRIES(all, w)
@@ -311,7 +329,7 @@ static enum dc_kube_kind get_visited_kind(const struct dc_work *w)
     return (enum dc_kube_kind)__builtin_ctzll(w->unvisited);
 }
 
-/* NULL: at the end. */
+/* Return the iterator with which to continue queueing cached objects, or NULL at the end. */
 static void *resume_visit(struct dc_work *w)
 {
     struct dc_caches *caches = w->runtime->caches;
@@ -321,7 +339,7 @@ static void *resume_visit(struct dc_work *w)
                      : dc_caches_next(caches, get_visited_kind(w), NULL);
 }
 
-/* False: there are more than one batch. */
+/* Queue one batch of the already cached objects. Returns false if more remain. */
 static bool add_entries(struct dc_work *w)
 {
     unsigned n = 0;
@@ -391,7 +409,7 @@ static void before_sleep(struct dc_loop_hook *hook)
          i++)
         take_turn(e);
 
-    /* An answer wakes the loop. */
+    /* No timer is needed at the request limit, since a response wakes the loop. */
     if (w->calls >= CALLS_MAX || due_ms == UINT64_MAX) {
         dc_loop_timer_disarm(w->runtime->loop, &w->timer);
     } else if (!w->timer.armed || w->timer_ms != due_ms) {
@@ -400,13 +418,13 @@ static void before_sleep(struct dc_loop_hook *hook)
     }
 }
 
-/* The work itself is done before the loop sleeps again. */
+/* The timer only wakes the event loop. before_sleep() does the work. */
 static void on_time(struct dc_loop_timer *t)
 {
     (void)t;
 }
 
-/* --- Started and stopped --- */
+/* --- Starting and stopping --- */
 
 static uint64_t kinds_of(const struct dc_controller *c)
 {
@@ -419,7 +437,7 @@ static uint64_t kinds_of(const struct dc_controller *c)
     return kinds;
 }
 
-/* A controller that starts late hears of what the others' watches have brought. */
+/* Report the already cached objects to a controller that starts after the shared watch did. */
 static void replay_cache(struct dc_work *w, const struct dc_watch *watch)
 {
     for (void *it = NULL; (it = dc_caches_next(w->runtime->caches, watch->kind, it));) {

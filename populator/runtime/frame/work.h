@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/frame/work.h - a controller that runs, from inside. For this room.
+ * runtime/frame/work.h - the internal state of a running controller. Private to runtime/.
  *
- * work.c decides which entry has its turn, and reconciles it; turn.c carries the outcome out, and says when the next turn is.
+ * work.c picks the next queue entry and reconciles it. turn.c applies the outcome and requeues
+ * the entry.
  */
 #pragma once
 #include "base/text/buf.h"
@@ -11,40 +12,41 @@
 #include "runtime/containers/map.h"
 #include "runtime/frame/controller.h"
 
-/* The entries of one reconciler. */
+/* The work queue entries of one reconciler. */
 struct dc_entries {
     struct dc_work *work;
     const struct dc_reconciler *reconciler;
     struct dc_map by_key;
-    struct dc_due_queue queue; /* of an entry whose job runs, its deadline */
+    /* Ordered by the next reconcile or, while a job runs, by its deadline. */
+    struct dc_due_queue queue;
     uint64_t retries;
 };
 
-/* What an entry has read. */
+/* One lookup that an entry's last reconcile depended on. */
 struct dc_dependency {
     struct dc_map_link by_mark;
     struct dc_entry_head *entry;
 };
 
-/* The reconciler's state follows it, and then the key. */
+/* A work queue entry. The reconciler's state and then the key follow it in memory. */
 struct dc_entry_head {
     struct dc_entries *entries;
     struct dc_map_link by_key;
     struct dc_due due;
     struct dc_dependency *reads;
-    struct dc_turn
-        *turn; /* the outcome that is being carried out, then its answers; NULL: neither */
+    /* The outcome being applied, and afterwards its responses; otherwise NULL. */
+    struct dc_turn *turn;
     struct dc_err *trouble;
     json_t *gone;
     const char *awaited;
     uint64_t awaited_since_ms;
-    uint64_t paced_ms;    /* when its writes so far are paid for: see PACE_MS */
-    uint64_t events_hash; /* of those that were sent last */
+    uint64_t paced_ms;    /* Virtual clock of the write rate limiter; see PACE_MS in turn.c. */
+    uint64_t events_hash; /* Hash of the Events that were last sent. */
     uint32_t n_reads;
-    uint16_t failures, overtaken; /* in a row */
-    bool busy;                    /* it has its turn */
-    bool again;                   /* it was woken meanwhile */
-    bool forgotten;               /* it is freed when it is due, unless it is woken before */
+    uint16_t failures, overtaken; /* Consecutive failures, and consecutive conflicts. */
+    bool busy;                    /* A reconcile or its outcome is in progress. */
+    bool again;     /* The entry was woken while busy, and needs another reconcile. */
+    bool forgotten; /* Free the entry when it is next due, unless it is woken first. */
     max_align_t state[];
 };
 
@@ -52,18 +54,18 @@ struct dc_work {
     const struct dc_controller *controller;
     struct dc_runtime *runtime;
     void *context;
-    uint64_t kinds;  /* DC_KIND_BIT() of each that it reads */
-    uint64_t needed; /* those of them that it waits for */
+    uint64_t kinds;  /* DC_KIND_BIT() set of the kinds that the controller reads. */
+    uint64_t needed; /* The kinds whose caches must sync before reconciling starts. */
     struct dc_listener listener;
-    struct dc_map readers; /* of struct dc_dependency */
+    struct dc_map readers; /* All struct dc_dependency links, by hash. */
     struct dc_loop_hook hook;
     struct dc_loop_timer timer;
     uint64_t timer_ms;
-    unsigned calls;          /* to the API server, under way */
-    _Atomic unsigned filled; /* kinds that have their first list; for any thread */
-    bool begun;              /* changes make entries */
-    uint64_t unvisited;      /* kinds whose cached objects have yet to make theirs */
-    void *paused;            /* where in the first of them: dc_kube_cache_pause() */
+    unsigned calls;          /* Number of API requests in flight. */
+    _Atomic unsigned filled; /* Number of synced caches. May be read from any thread. */
+    bool begun;              /* Reconciling has started, so changes create queue entries. */
+    uint64_t unvisited;      /* Kinds whose already cached objects have yet to be queued. */
+    void *paused; /* Position in the first `unvisited` kind, from dc_kube_cache_pause(). */
     struct dc_entries entries[];
 };
 
@@ -71,23 +73,27 @@ struct dc_work {
 
 int dc_work_start(struct dc_runtime *rt, const struct dc_controller *controller,
                   const void *settings, struct dc_work **ret, struct dc_err *err);
-void dc_work_stop(struct dc_work *work); /* NULL is allowed */
-/* Append a line if its caches are not filled. On any thread. */
+/* Stop and free a controller. `work` may be NULL. */
+void dc_work_stop(struct dc_work *work);
+/* Append a line if the controller's caches are not synced. May be called from any thread. */
 void dc_work_report_unready(const struct dc_work *work, struct dc_buf *ret);
 
 /* --- turn.c --- */
 
 const char *dc_entry_key(const struct dc_entry_head *e);
-/* The entry is reconciled as soon as it can be. */
+/* Reconcile the entry as soon as possible. */
 void dc_entry_wake(struct dc_entry_head *e);
 
-/* Takes *out, and ends by queueing the entry. object: what was reconciled. */
+/*
+ * Apply the outcome of reconciling `object`, taking ownership of *out, and then requeue the
+ * entry.
+ */
 void dc_turn_begin(struct dc_entry_head *e, const json_t *object, struct dc_outcome *out);
-/* Gives the view what came of a turn that has ended. NULL is allowed. */
+/* Pass the responses and job of a finished turn to the view. `turn` may be NULL. */
 void dc_turn_show(const struct dc_turn *turn, struct dc_view *view);
-/* Its job has run out of time. */
+/* Cancel and fail the turn's job, because it has timed out. */
 void dc_turn_expire(struct dc_turn *turn);
-/* Cancels its job. always: also a job that is not interruptible is cancelled. NULL is allowed. */
+/* Cancel the turn's job if it is interruptible or `always` is set. `turn` may be NULL. */
 void dc_turn_interrupt(struct dc_turn *turn, bool always);
-/* Cancels what runs. NULL is allowed. */
+/* Cancel any pending requests and job, and free `turn`, which may be NULL. */
 void dc_turn_free(struct dc_turn *turn);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/process/controllers.c - see controllers.h. A kind is asked for by its
- * CustomResourceDefinition.
+ * runtime/process/controllers.c - checks each controller's CRDs and roles, and then starts it.
  */
 #include "runtime/process/controllers.h"
 
@@ -16,14 +15,14 @@
 #include "runtime/frame/states.h"
 #include "runtime/frame/work.h"
 
-/* Between two looks at a kind whose coming or change a watch would tell. */
+/* Polling interval for a CRD whose changes the watch reports anyway. */
 #define ANNOUNCED_MS 3600000
 
 enum state {
-    ASKING,  /* whether its kinds are there */
-    MISSING, /* one is not                  */
-    FOREIGN, /* one is somebody else's      */
-    BARRED,  /* it may not read its kinds   */
+    ASKING,  /* The controller's CRDs are being checked. */
+    MISSING, /* A CRD is not installed. */
+    FOREIGN, /* A CRD belongs to another project. */
+    BARRED,  /* The controller's RBAC roles are missing. */
     RUNNING,
 };
 
@@ -31,16 +30,17 @@ struct slot {
     struct dc_runtime *runtime;
     const struct dc_controller *controller;
     const void *settings;
-    struct dc_work *work; /* set before state says so */
-    _Atomic int state;    /* enum state */
-    _Atomic size_t kind;  /* which of its kinds it is about */
+    struct dc_work *work; /* Set before `state` becomes RUNNING, for other threads. */
+    _Atomic int state;    /* An enum state. */
+    /* Index of the kind that is being checked, or that blocks the start. */
+    _Atomic size_t kind;
     struct dc_kube_call *call;
     struct dc_loop_timer timer;
 };
 
 struct dc_controllers {
     struct dc_runtime *runtime;
-    struct dc_listener listener; /* for CRDs */
+    struct dc_listener listener; /* Receives changes of CRDs. */
     size_t n;
     struct slot slots[];
 };
@@ -61,7 +61,7 @@ static void start_or_fail(struct slot *s)
         dc_runtime_fail(s->runtime, &err);
 }
 
-/* --- Whether its kinds are there, and ours --- */
+/* --- Checking CRDs and roles --- */
 
 static void keep_off(struct slot *s, enum state state)
 {
@@ -81,29 +81,33 @@ static void keep_off(struct slot *s, enum state state)
 
 static void ask_next_kind(struct slot *s);
 
-/* Whether the controller may have this kind. */
+/* Whether the response shows that the controller may serve this kind. */
 static bool check_crd(struct slot *s, const struct dc_kube_reply *reply)
 {
     if (reply->answer == DC_KUBE_DONE &&
         dc_is_our_crd(s->controller->kinds[s->kind], reply->body))
         return true;
     if (reply->answer == DC_KUBE_DENIED && s->controller->optional) {
-        keep_off(s, MISSING); /* its rights are installed with its kinds */
+        /* The permission to read the CRD is installed together with it. */
+        keep_off(s, MISSING);
         return false;
     }
     if (reply->answer == DC_KUBE_DENIED) {
-        /* Roles of an older release: the watches tell whether it is there. */
+        /*
+         * An older release's roles cannot read CRDs. The watches will show whether the kind
+         * exists.
+         */
         dc_log_err(DC_LOG_WARN, "control", "ignoring: the owner of a kind is unknown",
                    &reply->err, NULL);
         return true;
     }
-    /* Else no server has answered, which the log has from who wants to lead. */
+    /* Any other result is an API server failure, which leader election already logs. */
     if (reply->answer == DC_KUBE_DONE || reply->answer == DC_KUBE_NOT_FOUND)
         keep_off(s, reply->answer == DC_KUBE_DONE ? FOREIGN : MISSING);
     return false;
 }
 
-/* Whether the watch of CRDs has what the answer says, and so will tell when that changes. */
+/* Whether the CRD cache agrees with the response, so that the watch will report any change. */
 static bool is_announced(const struct slot *s, const struct dc_kube_reply *reply)
 {
     const struct dc_kube_ref crd = {DC_KUBE_CRD, NULL, dc_name(reply->body), NULL};
@@ -145,7 +149,10 @@ static void on_list(void *arg, const struct dc_kube_reply *reply)
     dc_loop_timer_arm(s->runtime->loop, &s->timer, DC_CONTROLLERS_LOOK_MS);
 }
 
-/* Kinds stay when a release ends that had them; its roles do not. */
+/*
+ * Check that the controller's roles exist. Uninstalling a Helm release removes them, but leaves
+ * its CRDs.
+ */
 static void ask_rights(struct slot *s)
 {
     const struct dc_kube_request request = {.verb = DC_KUBE_LIST,
@@ -187,7 +194,10 @@ static void on_look(struct dc_loop_timer *t)
     ask_next_kind(s);
 }
 
-/* A controller cannot be stopped alone, so the process ends. The next one leaves the kind to its new owner. */
+/*
+ * Exit if another project has taken over one of the controller's CRDs, since a single
+ * controller cannot be stopped. It stays off after the restart.
+ */
 static void end_if_taken_over(const struct slot *s, const json_t *crd)
 {
     char name[DC_CRD_NAME_SIZE];
@@ -211,7 +221,7 @@ static void on_change(struct dc_listener *listener, const struct dc_change *chan
     struct dc_controllers *all = dc_container_of(listener, struct dc_controllers, listener);
     char name[DC_CRD_NAME_SIZE];
 
-    /* Claims are released whoever has the kinds. */
+    /* --release-claims runs no matter who owns the CRDs. */
     if (change->kind != DC_KUBE_CRD || all->runtime->config->release)
         return;
     for (struct slot *s = all->slots; s < all->slots + all->n; s++)
@@ -223,7 +233,7 @@ static void on_change(struct dc_listener *listener, const struct dc_change *chan
             dc_loop_timer_arm(all->runtime->loop, &s->timer, 0);
 }
 
-/* --- Started and stopped --- */
+/* --- Starting and stopping --- */
 
 static bool is_disabled(const struct dc_opt_list *disabled, const char *name)
 {
@@ -243,7 +253,10 @@ static bool serves_disabled_kind(const struct dc_runtime *rt, const struct dc_co
 
 static int start_slot(struct slot *s, struct dc_err *err)
 {
-    /* The populator's own CRDs cannot belong to another project, so it has no permission to get CRDs. */
+    /*
+     * A populator-only installation may not get CRDs, and need not: its own cannot belong to
+     * another project.
+     */
     const bool is_populator_only = !dc_caches_have_kind(s->runtime->caches, DC_KUBE_DATAVOLUME);
 
     if (s->runtime->config->release || s->controller->n_kinds == 0 || is_populator_only)
@@ -305,7 +318,7 @@ void dc_controllers_stop(struct dc_controllers *all)
     free(all);
 }
 
-/* --- What is told of them --- */
+/* --- Metrics and readiness --- */
 
 void dc_controllers_measure(struct dc_controllers *all)
 {
@@ -336,7 +349,10 @@ static void report_off(const struct slot *s, struct dc_buf *ret)
                                        : "is installed without its roles");
 }
 
-/* One that runs is enough: the others are for clusters that have their kinds. */
+/*
+ * Controllers that are off affect readiness only if none is running, since not every cluster
+ * has their CRDs.
+ */
 void dc_controllers_report_unready(const struct dc_controllers *all, struct dc_buf *ret)
 {
     bool any = false;

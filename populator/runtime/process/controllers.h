@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/process/controllers.h - the controllers of a process: which of them run, and why
- * others do not.
+ * runtime/process/controllers.h - starts the controllers that can run, and reports why others
+ * cannot.
  */
 #pragma once
 #include "base/program/opts.h"
@@ -12,18 +12,23 @@
 
 struct dc_controllers;
 
-/* How soon new roles are noticed, and a new kind where CRDs may not be watched. */
+/* Polling interval for missing roles, and for missing CRDs if those cannot be watched. */
 #define DC_CONTROLLERS_LOOK_MS 2000
 
 /*
- * Start each that is not disabled and can run; look again and again at the kinds of the others. All is
+ * Start each enabled controller as soon as its CRDs and roles are available. All arguments are
  * borrowed.
  */
 int dc_controllers_start(struct dc_runtime *rt, const struct dc_controller_entry *entries,
                          const struct dc_opt_list *disabled, struct dc_controllers **ret,
                          struct dc_err *err);
 void dc_controllers_measure(struct dc_controllers *all);
-/* Append a line for each reason why this process could not lead yet. On any thread. */
+/*
+ * Append a line for each reason why this process is not ready. May be called from any thread.
+ */
 void dc_controllers_report_unready(const struct dc_controllers *all, struct dc_buf *ret);
-/* The loop must not run any more. What is under way goes on in the cluster; NULL is allowed. */
+/*
+ * Stop the controllers after the event loop has ended. Operations in the cluster continue.
+ * `all` may be NULL.
+ */
 void dc_controllers_stop(struct dc_controllers *all);

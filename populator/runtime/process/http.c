@@ -2,9 +2,9 @@
 /*
  * runtime/process/http.c - the controller's /metrics, /healthz and /readyz.
  *
- * Nothing of the controller is locked. For /metrics the server's thread asks the loop's thread, which
- * looks around and answers. Whether the controller is well is read off, never waited for: a probe that
- * has to wait is one more that hangs.
+ * Controller state has no locks. For /metrics, the server thread asks the event loop's thread
+ * to update the values. Health checks only read atomics, because a probe that waited for a
+ * stuck loop would hang too.
  */
 #include "runtime/process/http.h"
 
@@ -17,8 +17,10 @@
 #include "web/metrics.h"
 #include "web/web.h"
 
-#define HANG_MS 1000u /* longer than any step of the loop */
-/* A loop that has ended takes in what was posted in its first turn. */
+#define HANG_MS 1000u /* The event loop counts as stuck if one iteration takes this long. */
+/*
+ * Maximum event loop iterations to drain a pending update at shutdown. One is normally enough.
+ */
 #define LAST_TURNS 8
 
 enum { OK = 200, UNAVAILABLE = 503 };
@@ -28,9 +30,9 @@ struct dc_runtime_http {
     struct dc_controllers *controllers;
     struct dc_web *web;
     struct dc_web_route routes[4];
-    struct dc_loop_work work; /* the question */
+    struct dc_loop_work work; /* Posted to the event loop to request a metrics update. */
     struct dc_monitor lock;
-    bool asked, stopping; /* under the lock */
+    bool asked, stopping; /* Protected by `lock`. */
 };
 
 /* --- On the loop's thread --- */
@@ -63,7 +65,7 @@ static bool is_hanging(const struct dc_runtime_http *h)
     return dc_loop_busy_ms(h->runtime->loop) >= HANG_MS;
 }
 
-/* Whether the loop has answered; then the numbers are fresh. */
+/* Have the event loop update the metrics. Returns false on timeout or shutdown. */
 static bool ask_loop(struct dc_runtime_http *h)
 {
     const uint64_t until_ns = dc_clock_ns() + HANG_MS * DC_NS_PER_MS;
@@ -120,7 +122,7 @@ static int answer_readyz(void *arg, struct dc_buf *ret, struct dc_err *err)
     return answer_health(ret);
 }
 
-/* --- Started and stopped --- */
+/* --- Starting and stopping --- */
 
 static void http_free(struct dc_runtime_http *h)
 {
@@ -168,11 +170,11 @@ void dc_runtime_http_stop(struct dc_runtime_http *h)
     if (!h)
         return;
     dc_monitor_lock(&h->lock);
-    h->stopping = true; /* no more questions */
+    h->stopping = true; /* Post no further metrics updates. */
     dc_monitor_wake_all(&h->lock);
     dc_monitor_unlock(&h->lock);
     dc_web_stop(h->web);
-    /* The loop may still have one. */
+    /* Run any update that is still queued on the event loop, before freeing it. */
     for (int i = 0; h->asked && i < LAST_TURNS; i++)
         if (dc_loop_step(h->runtime->loop, 0, &ignored) != 0)
             dc_err_clear(&ignored);

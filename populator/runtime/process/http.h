@@ -2,9 +2,9 @@
 /*
  * runtime/process/http.h - the controller's /metrics, /healthz and /readyz.
  *
- * /healthz asks whether starting the process anew would help: 200 unless its loop has been busy with
- * one thing for a second, else 503. /readyz asks whether it could lead: 200 once all watches of its
- * controllers have their first list, whether it leads or follows. Each says why, a line a reason.
+ * /healthz returns 503 if the event loop has been blocked for a second, which a restart might
+ * fix. /readyz returns 200 once all running controllers' caches are synced, whether or not the
+ * process is the leader. Failures list one reason per line.
  */
 #pragma once
 #include "decant/err.h"
@@ -13,10 +13,12 @@
 
 struct dc_runtime_http;
 
-/* Serve on "ADDRESS:PORT". All outlive the server. */
+/* Listen on `endpoint`, "ADDRESS:PORT". All arguments must outlive the server. */
 int dc_runtime_http_start(const char *endpoint, struct dc_runtime *rt,
                           struct dc_controllers *controllers, struct dc_runtime_http **ret,
                           struct dc_err *err);
 int dc_runtime_http_port(const struct dc_runtime_http *h);
-/* On the loop's thread, when the loop does not run any more. NULL is allowed. */
+/*
+ * Stop the server. Call on the event loop's thread, after the loop has ended. `h` may be NULL.
+ */
 void dc_runtime_http_stop(struct dc_runtime_http *h);

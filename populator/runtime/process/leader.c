@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/process/leader.c - see leader.h. */
+/* runtime/process/leader.c - runs leader election for the controller process. */
 #include "runtime/process/leader.h"
 
 #include <errno.h>
@@ -20,8 +20,8 @@
 #define RESIGN_MS 5000
 
 /*
- * A controller that comes back takes its own lease up again without waiting, so no two may have one
- * name. An abstract socket is gone with its process, whatever ends it. unix(7).
+ * Lock the instance name, which must be unique because a restarted controller reclaims its
+ * Lease without waiting. An abstract socket (unix(7)) is released however the process exits.
  */
 static int lock_name(const struct dc_leader_spec *spec, int *ret, struct dc_err *err)
 {

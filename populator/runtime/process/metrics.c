@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/process/metrics.c - see metrics.h. */
+/* runtime/process/metrics.c - metrics for API requests, watches and leadership. */
 #include "runtime/process/metrics.h"
 
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 
-/* Verbs, resources and codes are few, but all of them together are more than 64. */
+/* There are more than 64 combinations of verb, resource and status code. */
 #define API_SERIES 256
 
 static const struct dc_metric families[DC_RUNTIME_FAMILIES] = {
@@ -55,7 +55,8 @@ int dc_runtime_metrics_new(struct dc_runtime_metrics **ret, struct dc_err *err)
     if (dc_program_metrics_new(families, DC_RUNTIME_FAMILIES, m->family, &m->process, &m->all,
                                err) != 0)
         return -1;
-    (void)dc_series_of(m->family[DC_RUNTIME_RETRIES], "api"); /* there as 0 */
+    /* Create the series, so that it is exported as 0. */
+    (void)dc_series_of(m->family[DC_RUNTIME_RETRIES], "api");
     *ret = dc_steal(m);
     return 0;
 }
@@ -84,9 +85,9 @@ void dc_runtime_metrics_api(void *arg, const struct dc_kube_exchange *exchange)
                       exchange->ns);
 }
 
-/* --- As it is just now --- */
+/* --- Values collected at scrape time --- */
 
-/* The first time is the start. */
+/* The first list or watch is not a restart. */
 static uint64_t count_restarts(uint64_t times)
 {
     return times > 0 ? times - 1 : 0;

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/process/metrics.h - what every controller of a process counts: requests, watches,
- * retries, who leads. deploy/docs/reference/metrics.md lists the names, which stay.
+ * runtime/process/metrics.h - the metrics common to all controllers: requests, watches, retries
+ * and leadership. Their names are stable; see deploy/docs/reference/metrics.md.
  *
- * A controller adds its own families to `all`. Everything but the page is for the loop's thread.
+ * A controller adds its own families to `all`. Except for dc_runtime_metrics_write(), call
+ * these functions on the event loop's thread.
  */
 #pragma once
 #include <stdbool.h>
@@ -16,7 +17,7 @@
 #include "web/process.h"
 
 enum dc_runtime_family {
-    DC_RUNTIME_RETRIES, /* what was tried once more, by kind */
+    DC_RUNTIME_RETRIES, /* Retries, by type of operation. */
     DC_RUNTIME_API,
     DC_RUNTIME_API_SECONDS,
     DC_RUNTIME_WATCH_RESTARTS,
@@ -26,11 +27,11 @@ enum dc_runtime_family {
     DC_RUNTIME_FAMILIES,
 };
 
-/* All watches of one kind, of all controllers. */
+/* Watch statistics of one kind. */
 struct dc_watched_kind {
-    struct dc_kube_watch_stats stats; /* restarts, as told since the last update */
-    bool counted;                     /* there is any */
-    uint64_t watches, lists;          /* in the counters already */
+    struct dc_kube_watch_stats stats; /* Total restarts, as collected for the current scrape. */
+    bool counted;                     /* A watch has reported statistics for this scrape. */
+    uint64_t watches, lists;          /* Restarts already added to the counters. */
 };
 
 struct dc_runtime_metrics {
@@ -38,20 +39,24 @@ struct dc_runtime_metrics {
     struct dc_process_metrics process;
     struct dc_family *family[DC_RUNTIME_FAMILIES];
     struct dc_watched_kind watch[DC_KUBE_KINDS];
-    uint64_t api_retries; /* in the counter already */
+    uint64_t api_retries; /* Retries already added to the counter. */
 };
 
 int dc_runtime_metrics_new(struct dc_runtime_metrics **ret, struct dc_err *err);
-void dc_runtime_metrics_free(struct dc_runtime_metrics *m); /* NULL is allowed */
+/* Free `m`, which may be NULL. */
+void dc_runtime_metrics_free(struct dc_runtime_metrics *m);
 
 /* For dc_kube_on_exchange(); arg is a struct dc_runtime_metrics. */
 void dc_runtime_metrics_api(void *arg, const struct dc_kube_exchange *exchange);
 
-/* Before the page: each controller names all its watches, then the process writes what is true now. */
+/*
+ * Before each scrape, call the first function for every watch, and then the second once to
+ * publish the values.
+ */
 void dc_runtime_metrics_watch(struct dc_runtime_metrics *m, enum dc_kube_kind kind,
                               const struct dc_kube_watch_stats *stats);
 void dc_runtime_metrics_update(struct dc_runtime_metrics *m, const struct dc_kube_stats *api,
                                bool leads);
 
-/* The page. One thread at a time, which may be another one. */
+/* Format the metrics for Prometheus. May be called from any thread, but only one at a time. */
 void dc_runtime_metrics_write(struct dc_runtime_metrics *m, struct dc_buf *out);

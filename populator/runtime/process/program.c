@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/process/program.c - settings, signals, one loop. */
+/*
+ * runtime/process/program.c - startup, signal handling and the event loop of the controller
+ * process.
+ */
 #include "runtime/process/program.h"
 #include "runtime/features.h"
 #include "runtime/frame/caches.h"
@@ -21,7 +24,7 @@
 #include "runtime/process/settings.h"
 
 struct signals {
-    struct dc_loop_fd watch; /* first member */
+    struct dc_loop_fd watch; /* Must be the first member. */
     struct dc_runtime *runtime;
     bool again;
 };
@@ -41,7 +44,7 @@ static void on_signal(struct dc_loop_fd *w, uint32_t events)
     s->again = true;
 }
 
-/* Until a signal, or something that ends the process. */
+/* Run the event loop until a signal or a fatal error stops it. */
 static int run_loop(struct dc_runtime *rt, const sigset_t *stop, struct dc_err *err)
 {
     dc_autoclose int fd = signalfd(-1, stop, SFD_CLOEXEC | SFD_NONBLOCK);

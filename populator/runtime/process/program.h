@@ -4,8 +4,9 @@
 #include "runtime/frame/controller.h"
 
 /*
- * Read the options, run the controllers until a signal comes. The answer is the exit code: 0 asked to end,
- * 1 could not start or go on, 2 wrong options. summary: one line for --help.
+ * Parse the options, and run the controllers until a signal arrives. Returns the exit code: 0
+ * after a requested stop, 1 on failure, or 2 for invalid options. `summary` is one line for
+ * --help.
  */
 int dc_run_controllers(const char *summary, const struct dc_controller_entry *entries, int argc,
                        char **argv);

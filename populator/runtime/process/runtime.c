@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/process/runtime.c - see runtime.h. */
+/* runtime/process/runtime.c - creates and frees the state that all controllers share. */
 #include "runtime/process/runtime.h"
 
 #include <arpa/inet.h>
@@ -15,7 +15,10 @@
 
 #define TRIM_MS 5000
 
-/* By itself glibc gives back only the end of the heap, and what many claims have left lies all over it. */
+/*
+ * glibc automatically releases only the top of the heap, but memory freed after a burst of PVCs
+ * is scattered across it.
+ */
 static void trim_heap(struct dc_loop_timer *t)
 {
     struct dc_runtime *rt = dc_container_of(t, struct dc_runtime, trim);
@@ -35,14 +38,17 @@ static void event_failed(void *arg, const struct dc_err *err)
 
 /* --- Certificates --- */
 
-/* Its Services: for people; for the API server, and for CDI's clients, which also leave out .svc (deploy/cdi/virtctl). */
+/*
+ * DNS names of the gateway's Services: for users, for the API server, and for CDI's clients,
+ * which may omit .svc (deploy/cdi/virtctl).
+ */
 #define SERVICE_NAMES                                                                        \
     "DNS:decant-gateway.%s.svc,DNS:decant-upload-api.%s.svc,DNS:cdi-uploadproxy.%s.svc,DNS:" \
     "cdi-uploadproxy.%s"
 
 /*
- * What people may call the gateway: by its Service, and as the URL says. A host that is no name nor
- * address is left out; whoever has such a one brings a certificate of their own.
+ * Return the gateway's subject alternative names: its Services and the host of --upload-url. A
+ * host that is neither a DNS name nor an IP address is omitted, and needs a custom certificate.
  */
 static char *edge_names(const struct dc_runtime_config *config)
 {
@@ -95,7 +101,7 @@ struct dc_rpc_tls dc_runtime_tls(const struct dc_runtime *rt)
     return (struct dc_rpc_tls){.dir = rt->config->tls_dir, .identity = rt->identity};
 }
 
-/* --- Who leads, and the end --- */
+/* --- Leader election and shutdown --- */
 
 static void on_leads(void *arg)
 {
@@ -158,7 +164,7 @@ int dc_runtime_why(const struct dc_runtime *rt, struct dc_err *err)
     return -1;
 }
 
-/* --- Started and stopped --- */
+/* --- Starting and stopping --- */
 
 static int start_shared(struct dc_runtime *rt, struct dc_err *err)
 {

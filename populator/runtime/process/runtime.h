@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/process/runtime.h - what all controllers of a process share: the connection to the
- * API server, the Lease, watches, certificates, events and metrics.
+ * runtime/process/runtime.h - the state that all controllers share: the API client, Lease,
+ * watches, certificates, Events and metrics.
  *
- * Everything is on one thread, but for what http.c reads.
+ * It belongs to one thread, except for the few fields that http.c reads.
  */
 #pragma once
 #include <stdbool.h>
@@ -21,16 +21,18 @@
 #include "runtime/process/metrics.h"
 
 struct dc_runtime_config {
-    const char *server;            /* the API server's URL                                 */
-    const char *ns;                /* where the agents are                                 */
-    const char *volumes_ns;        /* the hidden namespace                                 */
-    const char *tls_dir;           /* certificates that somebody brings; NULL: see certs.h */
-    struct dc_lifetimes lifetimes; /* of those that are made here                          */
-    const char *instance;          /* this process, as no other is called                  */
-    const char *upload_url;        /* of decant-gateway; NULL: nobody has said             */
-    uint64_t lease_s;              /* how long the Lease lasts                             */
-    bool release;                  /* --release-claims: see controller.h */
-    struct dc_opt_list copy_labels, copy_annotations; /* keys: see new_claim.h */
+    const char *server;     /* The API server's URL. */
+    const char *ns;         /* Namespace of the controller and agents. */
+    const char *volumes_ns; /* Namespace of temporary PVCs and worker pods. */
+    /* Directory with an administrator's certificates, or NULL to generate them; see certs.h. */
+    const char *tls_dir;
+    struct dc_lifetimes lifetimes; /* Lifetimes of generated certificates. */
+    const char *instance;          /* Unique name of this process. */
+    const char *upload_url;        /* URL of decant-gateway, or NULL if not configured. */
+    uint64_t lease_s;              /* Lease duration. */
+    bool release; /* --release-claims: prepare for uninstalling, and then exit. */
+    /* Keys to copy from a user's PVC to the PVCs created for it; see new_claim.h. */
+    struct dc_opt_list copy_labels, copy_annotations;
 };
 
 struct dc_runtime {
@@ -41,32 +43,39 @@ struct dc_runtime {
     struct dc_kube_events *events;
     struct dc_runtime_metrics *metrics;
     struct dc_leader leader;
-    struct dc_certs *certs; /* NULL: tls_dir has them */
+    struct dc_certs *certs; /* NULL if the certificates come from `tls_dir`. */
     struct dc_rpc_identity *identity;
-    char *edge_names;          /* of decant-gateway, in its certificate */
-    struct dc_loop_timer trim; /* of the heap */
-    bool settled;              /* the pages that only the start needed are given back */
-    bool unreleased;           /* --release-claims: DataVolumes still have our finalizer */
-    json_t *unused_spares; /* by UID: those that the cache may delete; the populator owns it */
-    _Atomic bool ending;   /* asked to */
-    struct dc_err end;     /* why the loop was stopped; DC_OK: it was asked to */
+    char *edge_names; /* Subject alternative names of the gateway's public certificate. */
+    struct dc_loop_timer trim; /* Periodically returns free heap memory to the kernel. */
+    bool settled;              /* Memory that only startup needed has been released. */
+    bool unreleased; /* With --release-claims: some DataVolumes still have our finalizer. */
+    /* UIDs of the spare PVCs that the cache may delete. Owned by the populator controller. */
+    json_t *unused_spares;
+    _Atomic bool ending; /* A shutdown has been requested. */
+    /* The error that stopped the event loop, or DC_OK for a normal shutdown. */
+    struct dc_err end;
 };
 
-/* config and kube are borrowed. Work begins when the loop runs. */
+/*
+ * Create the runtime, which starts working when the event loop runs. `config` and `kube` are
+ * borrowed.
+ */
 int dc_runtime_new(const struct dc_runtime_config *config, struct dc_loop *loop,
                    struct dc_kube *kube, struct dc_runtime **ret, struct dc_err *err);
-/* Give the lease back and stop the loop, which stops soon in any case. */
+/* Release the Lease, and then stop the event loop even if that fails. */
 void dc_runtime_resign(struct dc_runtime *rt);
-/* 0: asked to end; else *err says what ended it. After the loop has stopped. */
+/*
+ * After the event loop has stopped, return 0 for a normal shutdown, or -1 with the fatal error.
+ */
 int dc_runtime_why(const struct dc_runtime *rt, struct dc_err *err);
-/* After its controllers, when the loop does not run any more. NULL is allowed. */
+/* Free the runtime, after stopping the event loop and the controllers. `rt` may be NULL. */
 void dc_runtime_free(struct dc_runtime *rt);
 
 /* --- For controllers --- */
 
-/* Only who leads may change anything. */
+/* Whether this process is the leader. Only the leader may make changes. */
 bool dc_runtime_leads(const struct dc_runtime *rt);
-/* Nobody can go on: end the process with this error, so that the next one begins without what it knew. */
+/* End the process with a fatal error, so that it restarts with fresh state. */
 void dc_runtime_fail(struct dc_runtime *rt, const struct dc_err *err);
-/* For calls to agents. */
+/* Return the TLS settings for calls to agents. */
 struct dc_rpc_tls dc_runtime_tls(const struct dc_runtime *rt);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/process/settings.c - see settings.h. */
+/* runtime/process/settings.c - defines and validates the process-wide options. */
 #include "runtime/process/settings.h"
 
 #include <assert.h>
@@ -14,7 +14,7 @@
 #include "runtime/names.h"
 #include "runtime/storage/new_claim.h"
 
-/* Room for our own and those of four controllers. */
+/* Room for the process-wide options and those of four controllers. */
 enum { OPTIONS = 21 + 4 * DC_CONTROLLER_OPTIONS };
 
 static struct dc_opt *add_place(struct dc_opt *o, struct dc_settings *s)
@@ -121,9 +121,9 @@ static int check_copied(const char *option, const struct dc_opt_list *keys, stru
     return 0;
 }
 
-#define NAMES_SIZE 256 /* of all controllers, with commas */
+#define NAMES_SIZE 256 /* Buffer size for the list of all controller names. */
 
-/* "claims, volumes" */
+/* Write the controllers' names as a comma-separated list. */
 static void list_names(const struct dc_controller_entry *entries, char *ret, size_t size)
 {
     size_t len = 0;

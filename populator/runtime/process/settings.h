@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/process/settings.h - the options that a program of controllers has, beside those of
- * its controllers.
+ * runtime/process/settings.h - the process-wide command-line options. Each controller can add
+ * its own.
  */
 #pragma once
 #include "base/program/opts.h"
@@ -10,13 +10,16 @@
 
 struct dc_settings {
     const char *kubeconfig, *log_level, *http, *certificate_life, *authority_life;
-    struct dc_runtime_config config; /* without the server */
-    struct dc_opt_list disabled;     /* names of controllers */
+    struct dc_runtime_config config; /* `server` is set later, from the kubeconfig. */
+    struct dc_opt_list disabled;     /* Names of disabled controllers. */
     struct dc_opt_list disabled_features;
     char host[128], disable_help[512];
 };
 
-/* Read and check all options, the controllers' too, and set the log level. *s must stay put. */
+/*
+ * Parse and validate all options, including the controllers', and set the log level. *s must
+ * not be moved afterwards.
+ */
 enum dc_opts_answer dc_settings_read(struct dc_settings *s, const char *summary,
                                      const struct dc_controller_entry *entries, int argc,
                                      char **argv);

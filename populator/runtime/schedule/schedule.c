@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/schedule/schedule.c - parse cron expressions, and find the times that they name. */
+/* runtime/schedule/schedule.c - parses cron expressions, and computes their next run. */
 #include "runtime/schedule/schedule.h"
 
 #include <stdio.h>
@@ -15,17 +15,17 @@
 #define MINUTE_S 60
 #define HOUR_S   (60 * MINUTE_S)
 #define DAY_S    (24 * HOUR_S)
-/* From one 29 February to the next there are eight years where a century has none. */
+/* How far to search. Leap days can be eight years apart around the turn of a century. */
 #define DAYS_AHEAD (8 * 366 + 1)
-/* A monthly run should not take a month to be missed. */
+/* Cap the grace time, so that a missed monthly run is not noticed a month late. */
 #define GRACE_MAX_S (6 * HOUR_S)
 
-/* --- Reading --- */
+/* --- Parsing --- */
 
 struct field {
     const char *name;
     unsigned first, last;
-    const char *const *names; /* of first, first + 1, ...; NULL: numbers alone */
+    const char *const *names; /* Names of the values from `first` upwards, or NULL. */
     size_t n_names;
 };
 
@@ -59,7 +59,10 @@ static int parse_number(const struct field *f, const char *text, unsigned *ret,
     return 0;
 }
 
-/* "*", "5", "1-5", each with "/2" behind it or not. "5/2" is from 5 to the end. */
+/*
+ * Parse "*", "5" or "1-5", optionally with a step such as "/2". "5/2" runs from 5 to the
+ * maximum.
+ */
 static int parse_range(const struct field *f, char *text, uint64_t *bits, bool *any,
                        struct dc_err *err)
 {
@@ -124,7 +127,7 @@ static int parse_fields(char *text, struct dc_schedule *ret, struct dc_err *err)
     return 0;
 }
 
-/* As Go writes them, in whole seconds: "1h30m". */
+/* Parse a Go-style duration of whole seconds, such as "1h30m". */
 static int parse_duration(const char *text, int64_t *ret, struct dc_err *err)
 {
     int64_t all = 0;
@@ -171,7 +174,7 @@ static int parse_word(const char *text, struct dc_schedule *ret, struct dc_err *
                    text);
 }
 
-/* Moves *text behind "TZ=UTC ". */
+/* Skip a "TZ=UTC " or "CRON_TZ=UTC " prefix, and reject other time zones. */
 static int take_zone(char **text, struct dc_schedule *s, struct dc_err *err)
 {
     static const char *const zones[] = {"UTC", "Etc/UTC", "GMT"};
@@ -217,7 +220,7 @@ int dc_schedule_parse(const char *text, struct dc_schedule *ret, struct dc_err *
     return 0;
 }
 
-/* --- The next time --- */
+/* --- Finding the next run --- */
 
 static bool has(uint64_t bits, int64_t n)
 {
@@ -236,7 +239,7 @@ static bool is_day(const struct dc_schedule *s, int64_t day_s)
     return has(s->day, tm.tm_mday) || has(s->weekday, tm.tm_wday);
 }
 
-/* The first minute of the day from `from` on; -1: none. Both in minutes. */
+/* Return the first matching minute of the day at or after minute `from`, or -1. */
 static int64_t find_minute(const struct dc_schedule *s, int64_t from)
 {
     for (int64_t m = from; m < DAY_S / MINUTE_S; m++)
@@ -245,7 +248,7 @@ static int64_t find_minute(const struct dc_schedule *s, int64_t from)
     return -1;
 }
 
-/* Both as the clock of the zone shows them. */
+/* Return the next matching time after `after_s`. Both are in local time. */
 static int64_t find_clock_time(const struct dc_schedule *s, int64_t after_s)
 {
     int64_t first = (after_s / MINUTE_S + 1) * MINUTE_S;
@@ -272,7 +275,10 @@ int64_t dc_schedule_next(const struct dc_schedule *s, int64_t after_s)
         const struct dc_zone_span span = dc_zone_span_at(&s->zone, from_s);
         int64_t passed_s = from_s - 1 + span.offset_s;
 
-        /* What the clock showed before it was set: no earlier time comes again, and no later one is left out. */
+        /*
+         * After a daylight saving change, continue from the last local time before it, so that
+         * no time is repeated or skipped.
+         */
         if (!keeps_distances && span.from_s > 0) {
             const int64_t shown_s =
                 span.from_s - 1 + dc_zone_span_at(&s->zone, span.from_s - 1).offset_s;
@@ -289,7 +295,7 @@ int64_t dc_schedule_next(const struct dc_schedule *s, int64_t after_s)
     return DC_SCHEDULE_NEVER;
 }
 
-/* --- Following one --- */
+/* --- The schedule of an object --- */
 
 int64_t dc_time_s(const json_t *object, const char *path)
 {

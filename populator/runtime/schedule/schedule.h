@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/schedule/schedule.h - follow a spec.schedule: when the next run is due, and from when
- * on it is overdue.
+ * runtime/schedule/schedule.h - evaluates spec.schedule: when the next run is due, and when it
+ * becomes overdue.
  *
- * Schedules are cron expressions as Kubernetes' CronJobs have them (robfig/cron, ParseStandard):
+ * The syntax is that of a Kubernetes CronJob (ParseStandard in robfig/cron):
  *
- *     minute hour day-of-month month day-of-week     "0 12 * * MON-FRI", "15 2,14 1-7/2 JAN *"
+ *     minute hour day-of-month month day-of-week    "0 12 * * MON-FRI", "15 2,14 1-7/2 JAN *"
  *     @yearly @annually @monthly @weekly @daily @midnight @hourly
- *     @every 1h30m                                   since the last time
+ *     @every 1h30m                                  measured from the last run
  *
- * Where day of month and day of week are both restricted, one of them has to match. Sunday is 0 or 7.
+ * If both day of month and day of week are restricted, either may match. Sunday is 0 or 7.
+ * Times are in spec.timeZone or UTC; a TZ=UTC or CRON_TZ=UTC prefix is accepted.
  *
- * Times are those of spec.timeZone, or UTC, which TZ=UTC or CRON_TZ=UTC in front may say. A time that the clock skips comes
- * when it jumps, and one that it repeats comes the first time. A schedule with every hour keeps its distances instead.
+ * At a daylight saving change, a skipped time runs when the clock jumps, and a repeated time
+ * runs only the first time. A schedule that matches every hour keeps its intervals instead.
  */
 #pragma once
 #include <stdbool.h>
@@ -24,44 +25,48 @@
 
 #define DC_SCHEDULE_NEVER INT64_MAX
 
-/* Bit n of each field: that number matches. */
+/* A parsed schedule. In each cron field, bit n is set if the value n matches. */
 struct dc_schedule {
-    bool timed;      /* false: the text is empty, and it is never time */
-    int64_t every_s; /* @every; 0: the fields count                    */
+    bool timed;      /* False for an empty schedule, which is never due. */
+    int64_t every_s; /* The interval of @every, or 0 to use the cron fields. */
     uint64_t minute, hour, day, month, weekday;
-    bool any_day, any_weekday; /* not restricted: "*" or "?" */
-    bool says_utc;             /* in front of it */
+    bool any_day, any_weekday; /* The field is "*" or "?". */
+    bool says_utc;             /* The expression has a TZ= or CRON_TZ= prefix. */
     struct dc_zone zone;
 };
 
-/* DC_BAD_INPUT says which part is wrong, and what was expected. */
+/*
+ * Parse a cron expression. Fails with DC_BAD_INPUT, saying which part is wrong and what was
+ * expected.
+ */
 int dc_schedule_parse(const char *text, struct dc_schedule *ret, struct dc_err *err);
-/* The first time after that one, in seconds since 1970; or DC_SCHEDULE_NEVER. */
+/* Return the first run after `after_s`, in seconds since the epoch, or DC_SCHEDULE_NEVER. */
 int64_t dc_schedule_next(const struct dc_schedule *s, int64_t after_s);
 
-/* The timestamp at path, in seconds since 1970; 0: there is none. */
+/* Return the timestamp at `path` in seconds since the epoch, or 0 if there is none. */
 int64_t dc_time_s(const json_t *object, const char *path);
 
 /*
- * spec.schedule and spec.timeZone of object, whose file it reads. It fails, with a text for its status, if they cannot be read
- * or name a day that never comes.
- * *ret is written in any case: after a failure, and without a schedule, it is never time.
+ * Parse the object's spec.schedule, and load the zone file for spec.timeZone. Fails, with a
+ * message for the status, if either is invalid or the date never occurs. After a failure, or
+ * without a schedule, *ret is set to one that is never due.
  */
 int dc_schedule_read(const json_t *object, int64_t now_s, struct dc_schedule *ret,
                      struct dc_err *err);
 
-/* spec.snapshotsToKeep and spec.retention of object. zone is borrowed. */
+/* Return the retention rules in spec.snapshotsToKeep and spec.retention. `zone` is borrowed. */
 struct dc_retention dc_schedule_retention(const json_t *object, const struct dc_zone *zone);
 
-/* A time that is further ahead than this was written by a clock that was wrong. */
+/* A timestamp further in the future than this was written with a wrong clock. */
 #define DC_SCHEDULE_SKEW_S 60
 /*
- * When the run after that of last_s is due; or DC_SCHEDULE_NEVER. If several were missed, one is due at now_s, and so it is
- * if last_s is in the future.
+ * Return when the run after `last_s` is due, or DC_SCHEDULE_NEVER. Returns `now_s` if several
+ * runs were missed, or if `last_s` is in the future.
  */
 int64_t dc_schedule_due(const struct dc_schedule *s, int64_t last_s, int64_t now_s);
 /*
- * From when on the run after that of last_s is overdue; or DC_SCHEDULE_NEVER. It has one period of grace: at least
- * grace_min_s, and at most six hours. The caller adds the time that a run may take.
+ * Return when the run after `last_s` becomes overdue, or DC_SCHEDULE_NEVER. The grace time is
+ * one period, but at least `grace_min_s` and at most six hours. The caller adds the time that a
+ * run may take.
  */
 int64_t dc_schedule_overdue(const struct dc_schedule *s, int64_t last_s, int64_t grace_min_s);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/schedule/scheduled_snapshot.c - the snapshots of a schedule: names, membership,
- * order. Field names: deploy/crds/workloadsnapshots.yaml.
+ * runtime/schedule/scheduled_snapshot.c - names, membership and order of a schedule's
+ * snapshots. The fields are defined in deploy/crds/workloadsnapshots.yaml.
  */
 #include "runtime/schedule/scheduled_snapshot.h"
 
@@ -28,7 +28,7 @@ const char *dc_scheduled_name(const char *schedule, int64_t due_s,
     return ret;
 }
 
-/* The time in a name of dc_scheduled_name(); 0: it is another name. */
+/* Return the time in a name from dc_scheduled_name(), or 0 for any other name. */
 static int64_t parse_name(const char *schedule, const char *name)
 {
     char expected[DC_SCHEDULED_NAME_SIZE];
@@ -49,7 +49,10 @@ bool dc_scheduled_is_alike(const json_t *schedule, const json_t *snapshot)
            json_equal(dc_json_at(snapshot, "spec.source"), dc_json_at(schedule, "spec.source"));
 }
 
-/* A schedule that has no status has taken nothing; one without adoptedUntil has only had the earlier release. */
+/*
+ * Whether a snapshot from an older release belongs to the schedule. A schedule without a status
+ * has taken none; one without adoptedUntil has only run under the older release.
+ */
 static bool is_adopted(const json_t *schedule, const json_t *snapshot)
 {
     const int64_t since_s = dc_time_s(schedule, "metadata.creationTimestamp");
@@ -77,7 +80,10 @@ static int compare_numbers(int64_t a, int64_t b)
     return (a > b) - (a < b);
 }
 
-/* Numbers first, as clocks may be wrong. Adopted snapshots have none, and are the oldest. */
+/*
+ * Compare sequence numbers first, since clocks may be wrong. Snapshots from older releases have
+ * none, and sort first.
+ */
 int dc_scheduled_compare(const json_t *a, const json_t *b)
 {
     int order = compare_numbers(dc_json_int(a, "status.schedule.number"),
@@ -126,7 +132,10 @@ const json_t *dc_scheduled_members(struct dc_view *v, const json_t *schedule)
     return dc_view_hold(v, dc_scheduled_select(alike, dc_scheduled_is_member, schedule));
 }
 
-/* place: a UID and a number, as in status.schedule. */
+/*
+ * Whether the snapshot is later than `place`, a {uid, number} as in status.schedule, or is from
+ * another schedule.
+ */
 static bool comes_after(const json_t *snapshot, const json_t *place)
 {
     return !dc_json_text_is(snapshot, "status.schedule.uid",
