@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cache/controller.c - one entry for all caches, as their limits are shared; its options and metrics. */
+/*
+ * cache/controller.c - the cache controller's options, metrics and reconciler. All cached
+ * volumes are reconciled together, because they share limits.
+ */
 #include "cache/controller.h"
 
 #include <stdio.h>
@@ -79,7 +82,7 @@ static const struct dc_metric metrics[FAMILIES] = {
 };
 
 struct cache {
-    struct dc_cache_context shared; /* first member */
+    struct dc_cache_context shared; /* Must be the first member. */
     struct dc_work *work;
     struct dc_family *family[FAMILIES];
 };
@@ -122,7 +125,10 @@ static void set_gauges(const struct cache *c, const struct dc_cache_world *w)
     dc_series_set(dc_series_of(c->family[VOLUMES], "spare"), filled[true]);
 }
 
-/* A hidden claim goes when the user's is bound to its volume, or when it is of no use. */
+/*
+ * Count a cache hit when a temporary PVC is deleted, but only if the user's PVC is bound to its
+ * volume. Failed attempts are deleted too.
+ */
 static void count_hit(void *context, const json_t *old, const json_t *now)
 {
     const struct cache *c = context;
@@ -147,8 +153,8 @@ static void count_hit(void *context, const json_t *old, const json_t *now)
 #define SPARE_POLL_MS   1000
 
 struct store {
-    const char *deletes; /* why; static */
-    char spare_of[256];  /* the cached volume for which it has asked for a spare */
+    const char *deletes; /* Static reason for the last deletion, for the metric. */
+    char spare_of[256];  /* The cached PVC for which a spare was last requested. */
 };
 
 static void refuse_claim(const struct dc_view *view, const json_t *claim,
@@ -168,7 +174,7 @@ static void refuse_claim(const struct dc_view *view, const json_t *claim,
     dc_cache_give_up(view, claim, "CacheFull", message, out);
 }
 
-/* Of one cached volume; other caches go on meanwhile. */
+/* Pause the creation of spares for one cached volume. Others are not affected. */
 static void pause_spares(const struct dc_view *view, const char *cached, const char *why)
 {
     const struct cache *c = view->context;
@@ -224,7 +230,10 @@ static void note_spare(struct dc_view *view, const struct store *store)
         dc_wake_topic(c->work, DC_CACHE_REFUSALS);
 }
 
-/* Of cached volumes that are gone, or need no spare any more: those that do have asked again by then. */
+/*
+ * Expire old records of rejected spares. A cached volume that still needs one has retried by
+ * then, which renews its record.
+ */
 static void forget_refusals(struct dc_view *view, struct dc_outcome *out)
 {
     const struct cache *c = view->context;
@@ -244,7 +253,10 @@ static void forget_refusals(struct dc_view *view, struct dc_outcome *out)
     }
 }
 
-/* The volume populator asks the agents about each spare: see claims/used_spares.h. */
+/*
+ * Flag the spares that the agents have not confirmed as unused, so that they are not deleted.
+ * The populator queries the agents; see claims/used_spares.h.
+ */
 static void find_doubtful_spares(struct dc_view *view, struct dc_cache_observation *s,
                                  struct dc_outcome *out)
 {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cache/controller.h - the controller of the caches of Imports: limits, eviction, spares. See agents/cache_claim.h. */
+/*
+ * cache/controller.h - the controller of the volume cache. It enforces limits, evicts volumes,
+ * and creates spares (pre-populated clones). See agents/cache_claim.h.
+ */
 #pragma once
 #include "base/num.h"
 #include "cache/plan.h"
@@ -9,5 +12,5 @@
     ((struct dc_cache_limits){ \
         .cluster_bytes = 500 * DC_GIB, .namespace_bytes = 100 * DC_GIB, .max_days = 30})
 
-/* Its settings are a struct dc_cache_limits. */
+/* The cache controller. Its settings are a struct dc_cache_limits. */
 extern const struct dc_controller dc_cache_controller;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cache/observe.c - reads cache claims, their volumes, their Imports and Clones, and who uses them. */
+/*
+ * cache/observe.c - reads the cache's PVCs, their PVs, their Imports and Clones, and their
+ * users.
+ */
 #include "cache/observe.h"
 
 #include <stdlib.h>
@@ -10,7 +13,10 @@
 #include "base/time/clock.h"
 #include "runtime/process/runtime.h"
 
-/* A snapshot that is older is of a claim that waits for something else. */
+/*
+ * An unready snapshot older than this is blocked by something else, and does not count as a
+ * running clone.
+ */
 #define SNAPSHOT_MS 600000
 
 static const char *get_label(const json_t *claim, const char *key)
@@ -20,7 +26,10 @@ static const char *get_label(const json_t *claim, const char *key)
     return value ? value : "";
 }
 
-/* An index does not know the options: a source is there under both of the keys that it can have. */
+/*
+ * Index a source under both its per-namespace and its shared key, since an index cannot see
+ * which the options select.
+ */
 static void add_source_keys(const json_t *source, struct dc_keys *ret)
 {
     char hash[DC_CACHE_HASH_SIZE];
@@ -38,13 +47,16 @@ static bool is_of_clone(const json_t *claim)
     return dc_json_text_is(claim, "spec.dataSourceRef.kind", "Clone");
 }
 
-/* What a cache claim has of the Imports or Clones with its source. */
+/* Summary of the Imports or Clones that have a cached PVC's source. */
 struct sources {
-    const json_t *best; /* with the most spares; NULL: there is none */
-    bool named;         /* the very one that it names is among them */
+    const json_t *best; /* The one that requests the most spares, or NULL. */
+    bool named;         /* They include the one that the PVC's dataSourceRef references. */
 };
 
-/* Spares are made with the Secrets of that Import: those of another team count only if they work. */
+/*
+ * Return the number of spares that `source` requests. Spares use its Secrets, so an Import in
+ * another namespace counts only if its credentials work.
+ */
 static int64_t count_spares(const json_t *source, const json_t *claim)
 {
     return dc_cache_label_is(claim, DC_LABEL_CLAIM_NS, dc_namespace(source)) ||
@@ -53,7 +65,10 @@ static int64_t count_spares(const json_t *source, const json_t *claim)
                : 0;
 }
 
-/* One whose login has stopped working yields to any other that wants spares. */
+/*
+ * Prefer the source that requests more spares. If both request some, prefer the one whose
+ * credentials work.
+ */
 static bool is_better(const json_t *source, const json_t *best, const json_t *claim)
 {
     const int64_t its = count_spares(source, claim), most = count_spares(best, claim);
@@ -127,7 +142,10 @@ static bool is_being_cloned(struct dc_view *view, const json_t *claim)
                dc_view_labelled(view, DC_KUBE_PVC, ns, DC_LABEL_CACHED_IN, dc_name(claim))) > 0;
 }
 
-/* Whole GiB, as many drivers make them; and so that a limit bounds the number of volumes, too. */
+/*
+ * Round the size up to whole GiB, as many drivers do. That also makes the byte limit bound the
+ * number of volumes.
+ */
 static uint64_t count_bytes(const json_t *claim)
 {
     uint64_t bytes = DC_MIN(dc_cache_request(claim), UINT64_MAX - DC_GIB);
@@ -135,7 +153,10 @@ static uint64_t count_bytes(const json_t *claim)
     return (bytes + DC_GIB - 1) / DC_GIB * DC_GIB;
 }
 
-/* Until it is filled it needs the very source that it names; then any with the same spec keeps it. */
+/*
+ * Until a cached PVC is bound, it needs the exact source that it references. Afterwards, any
+ * source with the same spec keeps it.
+ */
 static bool is_wanted(const struct dc_view *view, const json_t *claim,
                       const struct sources *sources)
 {
@@ -196,14 +217,14 @@ static void observe_users(struct dc_view *view, const json_t *claim, struct dc_c
     item->spares_ns = dc_namespace(sources.best);
     item->busy = !view->config->release && (item->spare ? dc_spare_is_promised(view, claim)
                                                         : is_being_cloned(view, claim));
-    /* A spare that has failed with one team's login makes way for one with another's. */
+    /* Replace a spare that failed with one namespace's credentials if another's can be used. */
     item->unwanted =
         !is_wanted(view, claim, &sources) || (item->spare && item->given_up && !item->changed &&
                                               strcmp(item->ns, item->spares_ns) != 0);
     item->replaced = is_replaced(view, claim, sources.best);
 }
 
-/* The view has sorted them by name. */
+/* Find an item by binary search. The view has sorted the PVCs by name. */
 static const struct dc_cache_item *find_item(const struct dc_cache_observation *s,
                                              const char *name)
 {

@@ -1,33 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cache/observe.h - cache claims as the plan sees them. */
+/* cache/observe.h - converts the cache's PVCs into the input of the cache plan. */
 #pragma once
 #include "cache/plan.h"
 #include "runtime/frame/view.h"
 
 struct dc_cache_observation {
-    const json_t *claims;        /* an array, valid as long as the view is */
-    struct dc_cache_item *items; /* in its order */
+    const json_t *claims;        /* Array of PVCs, owned by the view. */
+    struct dc_cache_item *items; /* One item for each PVC, in the same order. */
     size_t n;
 };
 
 /*
- * source NULL: of all, for the plan. Else for the status of one Import, without what depends on other Imports and on users: each of
- * them would read all the others. False: out of memory.
+ * Observe all of the cache's PVCs if `source` is NULL. Otherwise observe those of one source,
+ * for an Import's status, and omit what depends on other Imports and users' PVCs, which would
+ * take quadratic time. Returns false if out of memory.
  */
 bool dc_cache_observe(struct dc_view *view, const char *source,
                       struct dc_cache_observation *ret);
 void dc_cache_observation_done(struct dc_cache_observation *s);
 
-/* Of the Imports or Clones with the source of this cache claim, the one that asks for most spares; NULL: there is none. */
+/*
+ * Among the Imports or Clones with this cached PVC's source, return the one that requests the
+ * most spares, or NULL.
+ */
 const json_t *dc_cache_find_source(struct dc_view *view, const json_t *claim);
 
-/* The context of the controller begins with it. */
+/* The first member of the cache controller's context. */
 struct dc_cache_context {
     const struct dc_cache_limits *limits;
-    json_t *
-        refusals; /* {"NAME": {"at", "message"}}: cached volumes whose last spare was refused, or displaced */
+    /*
+     * Maps a cached PVC's name to {"at", "message"} if its last spare was rejected or evicted
+     * for space.
+     */
+    json_t *refusals;
 };
-/* For dc_view_follow(): they have changed. */
+/* The dc_view_follow() topic for changes to the records of rejected spares. */
 #define DC_CACHE_REFUSALS "refused spares"
 
 static inline const struct dc_cache_limits *dc_cache_limits_of(const struct dc_view *view)
@@ -35,7 +42,7 @@ static inline const struct dc_cache_limits *dc_cache_limits_of(const struct dc_v
     return ((const struct dc_cache_context *)view->context)->limits;
 }
 
-/* NULL: there is none for this cached volume. */
+/* Return the record of this cached PVC's last rejected spare, or NULL. */
 static inline const json_t *dc_cache_refusal_of(const struct dc_view *view, const json_t *claim)
 {
     return json_object_get(((const struct dc_cache_context *)view->context)->refusals,

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * cache/plan.c - decides what the cache keeps.
+ * cache/plan.c - decides which volumes the cache keeps.
  *
- *     delete what is of no use -> note what is used -> evict what is over a limit -> admit who has waited longest -> add a spare
+ * In order of priority, it deletes useless volumes, records use times, evicts volumes over a
+ * limit, admits the PVC that has waited longest, and adds a spare.
  *
- * Room is made before it is given away, and spares and local copies take only room that is free: so they never push
- * each other out. What depends on other claims is found first, in two sorted lists, so that a plan takes n log n steps.
+ * Space is freed before it is granted. Spares and local copies use only free space, so they
+ * never evict each other. Relations between PVCs are precomputed from two sorted lists, so a
+ * plan takes O(n log n).
  */
 #include "cache/plan.h"
 
@@ -15,13 +17,19 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 
-/* Uses within this time count as one; and for so long after one nothing is evicted, as others may be about to follow. */
+/*
+ * Uses within this interval are recorded once. A volume is not evicted this soon after a use,
+ * since more may follow.
+ */
 #define RECENT_MS 10000
-/* How long claims go to the source after a volume was given up; and after one was refused. */
+/*
+ * How long PVCs bypass the cache after a cached volume has failed, and after one was refused
+ * for lack of space.
+ */
 #define GIVEN_UP_MS 600000
 #define REFUSED_MS  60000
 #define DAY_MS      86400000
-/* More than the CRDs allow. */
+/* More spares than the CRDs allow. */
 #define SPARES_MAX 128u
 
 #define each_item(i, w) \
@@ -34,7 +42,7 @@ static bool decide(struct dc_cache_plan *p, enum dc_cache_step step,
     return true;
 }
 
-/* Else the plan is made again then. */
+/* Whether `ms` have passed since `since_ms`. If not, schedule another plan for that time. */
 static bool has_passed(const struct dc_cache_world *w, int64_t since_ms, int64_t ms,
                        struct dc_cache_plan *p)
 {
@@ -45,26 +53,26 @@ static bool has_passed(const struct dc_cache_world *w, int64_t since_ms, int64_t
     return left_ms <= 0;
 }
 
-/* --- What a claim is among the others --- */
+/* --- Precomputing usage and outdated versions --- */
 
 struct room {
-    const char *ns; /* NULL: the cluster */
+    const char *ns; /* NULL for the whole cluster. */
     uint64_t limit;
     uint64_t used;
-    uint64_t staying;                   /* ... by what is not going */
-    uint64_t held;                      /* ... and cannot be evicted */
-    const struct dc_cache_item *victim; /* the first to be evicted; NULL: none */
+    uint64_t staying; /* Bytes of PVCs that are not being deleted. */
+    uint64_t held;    /* Bytes of PVCs that are neither being deleted nor evictable. */
+    const struct dc_cache_item *victim; /* The first candidate for eviction, or NULL. */
 };
 
 struct standing {
     bool outdated;
-    unsigned __int128 spares; /* a bit for each number that there is */
+    unsigned __int128 spares; /* Bit n is set if spare n exists. */
 };
 
 struct survey {
     const struct dc_cache_world *w;
-    struct standing *standings; /* as w->items */
-    struct room *rooms;         /* of namespaces, by name */
+    struct standing *standings; /* Indexed like w->items. */
+    struct room *rooms;         /* Usage of each namespace, sorted by name. */
     size_t n_rooms;
     struct room all;
 };
@@ -74,7 +82,7 @@ static struct standing *get_standing(const struct survey *s, const struct dc_cac
     return &s->standings[item - s->w->items];
 }
 
-/* The sorted lists have pointers. */
+/* Element type of the sorted lists. */
 typedef const struct dc_cache_item *item_ref;
 
 static int compare_versions(const void *a, const void *b)
@@ -93,11 +101,15 @@ static int compare_namespaces(const void *a, const void *b)
     return order != 0 ? order : (one > other) - (one < other);
 }
 
-/* Of one source, sorted by version. A version is over when one of its claims has found so; a claim, when another version was seen after it. */
+/*
+ * Flag the outdated items of one source, which are sorted by version. An item is outdated if
+ * any PVC of its version found the source changed, or if another version was seen later.
+ */
 static void find_outdated(const struct survey *s, const item_ref *items, size_t n)
 {
     item_ref newest = NULL;
-    int64_t rival_ms = INT64_MIN; /* when the latest of all other versions was seen */
+    /* The last time that any version other than the newest was seen. */
+    int64_t rival_ms = INT64_MIN;
 
     for (size_t i = 0; i < n; i++)
         if (!items[i]->going && (!newest || items[i]->seen_ms > newest->seen_ms))
@@ -117,7 +129,10 @@ static void find_outdated(const struct survey *s, const item_ref *items, size_t 
     }
 }
 
-/* Claims wait for a cached volume that is being filled; nobody does for a spare. */
+/*
+ * An unfinished cached volume cannot be evicted, because PVCs are waiting for it. Nothing waits
+ * for a spare.
+ */
 static bool is_evictable(const struct dc_cache_item *item)
 {
     return !item->going && !item->busy && !item->maybe_used &&
@@ -183,7 +198,10 @@ static struct room find_room(const struct survey *s, const char *ns)
     return found ? *found : (struct room){.ns = ns, .limit = s->w->limits->namespace_bytes};
 }
 
-/* items: room for a pointer to each. */
+/*
+ * Compute each item's state and each namespace's usage. `items` is scratch space for one
+ * pointer per item.
+ */
 static void survey_items(struct survey *s, item_ref *items)
 {
     const struct dc_cache_world *w = s->w;
@@ -209,9 +227,12 @@ static void survey_items(struct survey *s, item_ref *items)
     s->all = measure_cluster(w);
 }
 
-/* --- What is of no use --- */
+/* --- Deleting useless volumes --- */
 
-/* Its spares and copies are made from it, and go with it. */
+/*
+ * Whether a cached volume has exceeded its maximum age. Its spares and copies are deleted with
+ * it.
+ */
 static bool is_expired(const struct dc_cache_world *w, const struct dc_cache_item *item,
                        struct dc_cache_plan *p)
 {
@@ -219,7 +240,11 @@ static bool is_expired(const struct dc_cache_world *w, const struct dc_cache_ite
            has_passed(w, item->made_ms, (int64_t)w->limits->max_days * DAY_MS, p);
 }
 
-/* A spare or copy that has found the source changed stays until its cached volume goes, which it has to outdate. NULL: it is of use. */
+/*
+ * Return the reason to delete an item, or NULL to keep it. A spare or copy that found the
+ * source changed stays until its cached volume is deleted, because it is what marks that as
+ * outdated.
+ */
 static const char *why_useless(const struct survey *s, const struct dc_cache_item *item,
                                struct dc_cache_plan *p)
 {
@@ -228,7 +253,11 @@ static const char *why_useless(const struct survey *s, const struct dc_cache_ite
 
     if (item->lost)
         return item->spare ? "taken" : "lost";
-    if (item->replaced && !item->spare) /* whoever is busy with it: a writer may soon be gone */
+    /*
+     * Delete it even while in use: the pod that writes the source may soon be gone, hiding the
+     * change.
+     */
+    if (item->replaced && !item->spare)
         return "outdated";
     if (item->busy)
         return NULL;
@@ -269,14 +298,17 @@ static bool note_use(const struct dc_cache_world *w, struct dc_cache_plan *p)
     return false;
 }
 
-/* --- Room --- */
+/* --- Eviction and admission --- */
 
 static bool fits(const struct room *r, uint64_t beside, uint64_t bytes)
 {
     return add_bytes(beside, bytes) <= r->limit;
 }
 
-/* False: it is enough that what is going goes, or nothing can be evicted yet. */
+/*
+ * Evict one item to make room for `bytes`. Returns false if pending deletions free enough, or
+ * nothing can be evicted yet.
+ */
 static bool evict_for(const struct dc_cache_world *w, const struct room *r, uint64_t bytes,
                       struct dc_cache_plan *p)
 {
@@ -289,7 +321,7 @@ static bool evict_for(const struct dc_cache_world *w, const struct room *r, uint
     return decide(p, DC_CACHE_DELETE, victim, "evicted");
 }
 
-/* A limit may have been lowered. */
+/* Evict an item if usage exceeds a limit, as after the limit was lowered. */
 static bool keep_limits(const struct survey *s, struct dc_cache_plan *p)
 {
     for (size_t i = 0; i < s->n_rooms; i++)
@@ -309,7 +341,10 @@ static const struct dc_cache_item *find_waiting(const struct dc_cache_world *w)
     return first;
 }
 
-/* A volume that does not go keeps the room that was made for one claim, and others behind that, waiting: so not for ever. */
+/*
+ * Admit, refuse or make room for the PVC that has waited longest. The wait is limited, because
+ * a volume stuck in deletion would block all PVCs behind it.
+ */
 static bool admit_waiting(const struct survey *s, struct dc_cache_plan *p)
 {
     const struct dc_cache_world *w = s->w;
@@ -328,7 +363,7 @@ static bool admit_waiting(const struct survey *s, struct dc_cache_plan *p)
         (void)decide(p, DC_CACHE_REFUSE, item, NULL);
         p->of_namespace = !may_own || (may_all && !fits_own);
     } else {
-        /* What the namespace gives up may be enough for the cluster. */
+        /* Evict from the namespace first, which may also satisfy the cluster's limit. */
         (void)evict_for(w, fits(&own, own.staying, item->bytes) ? &all : &own, item->bytes, p);
     }
     return true;

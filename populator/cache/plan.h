@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cache/plan.h - from all cached volumes and spares to the one write that is next, as a pure function. */
+/*
+ * cache/plan.h - a pure function that chooses the next change to the cached volumes and their
+ * spares.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -9,33 +12,36 @@
 
 struct dc_cache_limits {
     uint64_t cluster_bytes, namespace_bytes;
-    uint64_t max_days;         /* of a cached volume; 0: any age */
-    struct dc_opt_list shared; /* namespaces: see dc_cache_is_shared() */
+    uint64_t max_days; /* Maximum age of a cached volume, or 0 for no limit. */
+    /* Namespaces that share cached volumes; see dc_cache_is_shared(). */
+    struct dc_opt_list shared;
 };
 
-/* A cache claim. Texts are borrowed. Times are milliseconds since 1970. */
+/* One PVC of the cache. Strings are borrowed, and times are in milliseconds since the epoch. */
 struct dc_cache_item {
     const char *ns, *source, *version;
-    const struct dc_cache_item
-        *of;        /* of a spare or a copy: its cached volume; NULL: that is gone */
-    uint64_t bytes; /* that it counts for */
-    int64_t made_ms, seen_ms, used_ms; /* used 0: never */
-    unsigned number;                   /* of a spare */
-    unsigned spares;                   /* of a cached volume: how many it is to have */
-    const char *spares_ns;             /* ... and against whose limit they count */
-    int64_t spare_refused_ms; /* ... and when one was last refused, or displaced; 0: none was */
+    /* For a spare or copy: the original cached volume, or NULL if that is gone. */
+    const struct dc_cache_item *of;
+    uint64_t bytes; /* The size that counts against the limits. */
+    /* When the PVC was created, its source version seen, and it was last used (0 for never). */
+    int64_t made_ms, seen_ms, used_ms;
+    unsigned number;          /* For a spare: its index. */
+    unsigned spares;          /* For a cached volume: the desired number of spares. */
+    const char *spares_ns;    /* The namespace whose limit the spares count against. */
+    int64_t spare_refused_ms; /* When a spare was last rejected or evicted for space, or 0. */
     bool spare;
-    bool copy; /* a local copy */
+    bool copy; /* A copy for nodes that cannot reach the original. */
     bool admitted, filled, going;
-    bool busy;     /* a claim is being made from it */
-    bool unwanted; /* no Import or Clone has its source, or Decant is uninstalled */
-    bool lost;     /* DC_CONTENT_GONE */
-    bool replaced; /* what its Clone names is gone, another one, or being written */
-    /* It is a spare that may have reached a user, so it is not for the cache to delete. */
+    bool busy;     /* A PVC is being populated from this one. */
+    bool unwanted; /* No Import or Clone has this source, or Decant is being uninstalled. */
+    bool lost;     /* The volume or its data is gone (DC_CONTENT_GONE). */
+    bool replaced; /* The Clone's source has been deleted or replaced, or is being written. */
+    /* This spare may have been handed to a user, so the cache must not delete it. */
     bool maybe_used;
     bool given_up;
-    bool changed;   /* ... as the source is not its version any more */
-    bool displaced; /* ... as a quota or the storage has no room for it beside others */
+    bool changed; /* Abandoned because the source's version has changed. */
+    /* Abandoned because a quota or the storage needs the space for other volumes. */
+    bool displaced;
 };
 
 enum dc_cache_step {
@@ -49,11 +55,13 @@ enum dc_cache_step {
 
 struct dc_cache_plan {
     enum dc_cache_step step;
-    const struct dc_cache_item *item; /* ADD_SPARE: its cached volume */
-    const char *why;                  /* DELETE: one word, for the log and for metrics */
-    bool of_namespace;                /* REFUSE: that limit is in the way, else the cluster's */
-    unsigned number;                  /* ADD_SPARE */
-    uint64_t wait_ms;                 /* REST: 0: until something changes */
+    /* The item to act on. For DC_CACHE_ADD_SPARE, the cached volume. */
+    const struct dc_cache_item *item;
+    const char *why; /* For DC_CACHE_DELETE: a one-word reason for the log and metrics. */
+    /* For DC_CACHE_REFUSE: the namespace's limit was reached, not the cluster's. */
+    bool of_namespace;
+    unsigned number;  /* For DC_CACHE_ADD_SPARE: the new spare's index. */
+    uint64_t wait_ms; /* For DC_CACHE_REST: when to plan again, or 0 to wait for a change. */
 };
 
 struct dc_cache_world {
@@ -63,7 +71,7 @@ struct dc_cache_world {
     int64_t now_ms;
 };
 
-/* False: out of memory. */
+/* Choose the next step. Returns false if out of memory. */
 bool dc_cache_plan_next(const struct dc_cache_world *w, struct dc_cache_plan *ret);
-/* What holds storage, or may. */
+/* Return the total size of the admitted PVCs, which use or may use storage. */
 uint64_t dc_cache_usage(const struct dc_cache_world *w);

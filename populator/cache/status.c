@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cache/status.c - tells the owner of an Import what its cache holds, or why nothing. Field names: deploy/crds/imports.yaml. */
+/*
+ * cache/status.c - reports in an Import's status what is cached for it, or why nothing is. The
+ * fields are defined in deploy/crds/imports.yaml.
+ */
 #include "cache/status.h"
 
 #include "agents/cache_claim.h"
@@ -14,8 +17,8 @@ struct summary {
     uint64_t bytes;
     int64_t used_ms;
     bool fills;
-    const json_t *given_up;    /* a cache claim */
-    const char *spare_failure; /* NULL: there is none */
+    const json_t *given_up;    /* A cached PVC that failed or was refused, or NULL. */
+    const char *spare_failure; /* Why a spare could not be created, or NULL. */
 };
 
 static struct summary sum_up(const struct dc_view *view, const struct dc_cache_observation *s)
@@ -29,7 +32,7 @@ static struct summary sum_up(const struct dc_view *view, const struct dc_cache_o
         if (item->going || item->lost || item->changed)
             continue;
         sum.bytes += item->admitted ? item->bytes : 0;
-        if (item->copy) /* claims do without one */
+        if (item->copy) /* Local copies are optional, and do not affect the state. */
             continue;
         if (item->spare_refused_ms > 0)
             sum.spare_failure = dc_json_str(dc_cache_refusal_of(view, claim), "message");
