@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datasources/controller.c - the controller of DataSources: each gets a status, and the labels of what it leads to. */
+/*
+ * datasources/controller.c - sets each DataSource's status, and copies labels from its PVC or
+ * snapshot.
+ */
 #include <string.h>
 
 #include "base/num.h"
@@ -20,7 +23,7 @@ json_t *dc_ds_status_make(const struct dc_ds_plan *plan, const json_t *previous,
 {
     json_t *source = make_source(&plan->origin);
 
-    /* As in CDI, the time of Ready also shows when the image has changed. */
+    /* As in CDI, update the Ready condition's timestamp when the image changes. */
     if (plan->ready && !json_equal(source, json_object_get(previous, "source")))
         previous = NULL;
     return json_pack("{so s[o]}", "source", source, "conditions",

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * datasources/datasources.h - CDI's kind DataSource, on clusters where nobody else serves it: what one leads to, and
- * whether that can be cloned.
+ * datasources/datasources.h - implements CDI's DataSource on clusters without CDI: resolves its
+ * target, and reports whether that can be cloned.
  *
- *     DataSource -> claim or VolumeSnapshot
- *     DataSource -> another DataSource of its namespace -> claim or VolumeSnapshot
- *
- * The reasons are those of CDI, which clients compare (pkg/controller/datasource-controller.go and its tests).
+ * A DataSource references a PVC or a VolumeSnapshot, directly or through one other DataSource
+ * in its namespace. The condition reasons are CDI's, because clients compare them
+ * (pkg/controller/datasource-controller.go and its tests).
  */
 #pragma once
 #include <stdbool.h>
@@ -14,66 +13,73 @@
 #include "base/text/json.h"
 #include "runtime/frame/controller.h"
 
-extern const struct dc_controller dc_datasources_controller; /* without settings */
+extern const struct dc_controller dc_datasources_controller; /* Takes no settings. */
 
-/* Whose a DataSource and an image are: the name of a DataImportCron. */
+/* Label on a DataSource or image, with the name of the DataImportCron that manages it. */
 #define DC_DS_LABEL_CRON "cdi.kubevirt.io/dataImportCron"
 
 enum dc_ds_kind { DC_DS_NOTHING, DC_DS_CLAIM, DC_DS_SNAPSHOT, DC_DS_DATASOURCE };
 
-/* An object. Texts are borrowed, and "" where kind is NOTHING. */
+/* A reference to an object. Strings are borrowed, and are "" for DC_DS_NOTHING. */
 struct dc_ds_ref {
     enum dc_ds_kind kind;
     const char *ns, *name;
 };
 
-/* Texts are borrowed. */
+/* The observed state of a DataSource. Strings are borrowed. */
 struct dc_ds_observed {
-    struct dc_ds_ref self;  /* the DataSource                    */
-    struct dc_ds_ref named; /* what its spec names               */
-    bool next_exists;       /* named is a DataSource that exists */
-    struct dc_ds_ref next;  /* what the spec of that names       */
-    /* The claim or snapshot that it leads to. */
+    struct dc_ds_ref self;  /* The DataSource itself. */
+    struct dc_ds_ref named; /* The object that its spec references. */
+    bool next_exists;       /* The spec references another DataSource, which exists. */
+    struct dc_ds_ref next;  /* The object that this second DataSource references. */
+    /* The PVC or snapshot that the DataSource resolves to. */
     struct {
-        bool exists;       /* and is not being deleted                           */
-        bool ready;        /* the claim has its data, the snapshot is ready to use */
-        const char *phase; /* of the DataVolume with the claim's name; "": none  */
-        bool unfilled;     /* the claim is bound to a volume without its data    */
+        bool exists;       /* False if it is being deleted. */
+        bool ready;        /* The PVC is populated, or the snapshot is ready to use. */
+        const char *phase; /* Phase of the DataVolume with the PVC's name, or "". */
+        bool unfilled;     /* The PVC is bound to a volume that was not populated. */
     } origin;
 };
 
-#define DC_DS_TEXT_SIZE 768 /* two names of 253 characters, two namespaces, and a sentence */
+/* Fits a sentence with two namespaces and two names of 253 characters. */
+#define DC_DS_TEXT_SIZE 768
 
 struct dc_ds_plan {
     bool ready;
-    const char *reason; /* static, or origin.phase */
+    const char *reason; /* A static string, or the DataVolume's borrowed phase. */
     char message[DC_DS_TEXT_SIZE];
-    struct dc_ds_ref
-        origin; /* the claim or snapshot, whether it exists or not; NOTHING: none */
+    /* The resolved PVC or snapshot, which may not exist; or DC_DS_NOTHING. */
+    struct dc_ds_ref origin;
 };
 
-/* Borrowed from the view. */
+/* The result of dc_ds_observe(). All pointers are borrowed from the view. */
 struct dc_ds_observation {
     struct dc_ds_observed observed;
-    const json_t *origin; /* the claim or snapshot; NULL: there is none */
+    const json_t *origin; /* The resolved PVC or snapshot, or NULL. */
 };
 
-/* source: spec.source of a DataVolume or DataSource in namespace ns, which is that of what is named without one. */
+/* Parse spec.source of a DataVolume or DataSource. `ns` is the default namespace. */
 struct dc_ds_ref dc_ds_read_source(const json_t *source, const char *ns);
-/* The view has DataSources, DataVolumes, claims, volumes and VolumeSnapshots. */
+/*
+ * Resolve a DataSource. The controller must watch DataSources, DataVolumes, PVCs, PVs and
+ * VolumeSnapshots.
+ */
 void dc_ds_observe(struct dc_view *v, const json_t *datasource, struct dc_ds_observation *ret);
-/* *ret borrows from o. */
+/* Decide whether the DataSource is ready, and why. *ret borrows from `o`. */
 void dc_ds_plan_next(const struct dc_ds_observed *o, struct dc_ds_plan *ret);
 
-/* "kubevirt.io/..." and "instancetype.kubevirt.io/...", but none that says whose an object is. */
+/*
+ * Whether a label should be propagated: those under kubevirt.io and its subdomains, except
+ * Decant's own and the DataImportCron's.
+ */
 bool dc_ds_is_for_clients(const char *label);
 
-/* The status; previous may be NULL. NULL: out of memory. */
+/* Build the DataSource's status, or return NULL if out of memory. `previous` may be NULL. */
 json_t *dc_ds_status_make(const struct dc_ds_plan *plan, const json_t *previous,
                           const char *now);
 
 /*
- * Labels that the DataSource lacks of its claim or snapshot: KubeVirt's, such as the instance type that suits the
- * image. NULL: none, or out of memory.
+ * Return the KubeVirt labels, such as the default instance type, that the DataSource has yet to
+ * copy from its PVC or snapshot. NULL if there are none or memory runs out.
  */
 json_t *dc_ds_labels_make(const json_t *datasource, const json_t *origin);

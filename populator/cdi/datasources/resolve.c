@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datasources/resolve.c - follow a DataSource to its claim or snapshot, and say whether that is ready. */
+/*
+ * datasources/resolve.c - resolves a DataSource to its PVC or snapshot, and decides whether
+ * that is ready.
+ */
 #include "datasources/datasources.h"
 
 #include <stdarg.h>
@@ -9,7 +12,7 @@
 #include "base/num.h"
 #include "runtime/storage/claim_data.h"
 
-/* --- What it leads to --- */
+/* --- Resolving the reference --- */
 
 static const struct dc_ds_ref nothing = {DC_DS_NOTHING, "", ""};
 
@@ -47,7 +50,9 @@ struct dc_ds_ref dc_ds_read_source(const json_t *source, const char *ns)
     return (struct dc_ds_ref){DC_DS_NOTHING, "", ""};
 }
 
-/* What is being deleted is not for new clones. */
+/*
+ * Look up an object. One that is being deleted counts as missing, since it must not be cloned.
+ */
 static const json_t *find_object(struct dc_view *v, enum dc_kube_kind kind,
                                  const struct dc_ds_ref *ref)
 {
@@ -102,7 +107,7 @@ void dc_ds_observe(struct dc_view *v, const json_t *datasource, struct dc_ds_obs
     observe_origin(v, ret);
 }
 
-/* --- Whether that is ready --- */
+/* --- Readiness --- */
 
 __attribute__((format(printf, 3, 4))) static void set_reason(struct dc_ds_plan *p,
                                                              const char *reason,
@@ -116,7 +121,7 @@ __attribute__((format(printf, 3, 4))) static void set_reason(struct dc_ds_plan *
     va_end(args);
 }
 
-/* Nothing can be cloned: why. */
+/* Explain why the DataSource does not resolve to a PVC or snapshot. */
 static void plan_unresolved(const struct dc_ds_observed *o, struct dc_ds_plan *p)
 {
     const struct dc_ds_ref *named = &o->named;
@@ -145,7 +150,7 @@ static void plan_unresolved(const struct dc_ds_observed *o, struct dc_ds_plan *p
 static void plan_claim(const struct dc_ds_observed *o, struct dc_ds_plan *p)
 {
     const char *ns = p->origin.ns, *name = p->origin.name, *phase = o->origin.phase;
-    /* The DataVolume may be behind its claim. */
+    /* Do not report Succeeded, since the DataVolume's phase may lag behind its PVC. */
     bool follows = phase[0] && strcmp(phase, "Succeeded") != 0;
 
     if (o->origin.unfilled)
@@ -178,7 +183,7 @@ void dc_ds_plan_next(const struct dc_ds_observed *o, struct dc_ds_plan *ret)
         plan_unresolved(o, ret);
     } else if (o->origin.exists && o->origin.ready) {
         ret->ready = true;
-        /* Scripts compare this sentence. */
+        /* Keep CDI's exact message, which scripts compare. */
         set_reason(ret, "Ready", "DataSource is ready to be consumed");
     } else if (ret->origin.kind == DC_DS_CLAIM) {
         plan_claim(o, ret);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datavolumes/cache.c - see cache.h. Field names: deploy/crds/imports.yaml, clones.yaml. */
+/*
+ * datavolumes/cache.c - converts annotations to spec.cache, as defined in
+ * deploy/crds/imports.yaml and clones.yaml.
+ */
 #include "datavolumes/cache.h"
 
 #include <string.h>
@@ -7,7 +10,7 @@
 #include "base/num.h"
 #include "runtime/cache_names.h"
 
-#define SPARES_MAX 100 /* as the CRDs have it */
+#define SPARES_MAX 100 /* The same limit as in the CRDs. */
 
 static bool asks_for_cache(const json_t *owner)
 {
@@ -48,7 +51,10 @@ static struct dc_ds_ref read_image(const json_t *datasource)
     return dc_ds_read_source(dc_json_at(datasource, "spec.source"), dc_namespace(datasource));
 }
 
-/* Only the owner of an image can promise that it is not written. */
+/*
+ * Index only DataSources in the image's own namespace, since only its owner can promise that it
+ * is not modified.
+ */
 static void add_image_key(const json_t *datasource, struct dc_keys *ret)
 {
     const struct dc_ds_ref image = read_image(datasource);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * datavolumes/controller.c - the controller of DataVolumes: observe, plan, then the status and at most one request.
+ * datavolumes/controller.c - reconciles a DataVolume: observes, plans, writes the status, and
+ * sends at most one request.
  */
 #include "datavolumes/controller.h"
 
@@ -14,7 +15,10 @@
 #include "runtime/frame/health.h"
 #include "runtime/storage/new_claim.h"
 
-/* Why the API server has refused the last request goes into the status, until it accepts one. */
+/*
+ * Remember why the API server rejected the last request, so that the status shows it until one
+ * is accepted.
+ */
 static void note_answer(const struct dc_view *v, struct dc_dv_state *state)
 {
     const struct dc_answer *a = v->answers;
@@ -23,13 +27,19 @@ static void note_answer(const struct dc_view *v, struct dc_dv_state *state)
         state->refusal = DC_DV_ACCEPTED;
     if (!dc_is_refusal(v, a))
         return;
-    /* Not our text: the quota plugin has no reason of its own (apiserver, plugin/resourcequota). */
+    /*
+     * Not our text: the API server's quota plugin (plugin/resourcequota) has no reason code, so
+     * match its message.
+     */
     bool quota = strstr(dc_json_text_or_empty(a->body, "message"), "exceeded quota") != NULL;
     state->refusal = quota ? DC_DV_QUOTA : DC_DV_INVALID;
     (void)snprintf(state->refused, sizeof state->refused, "%s", a->err.msg);
 }
 
-/* Each reason once, as long as no other one comes; and nothing that an earlier process has reported. */
+/*
+ * Record an Event only when its reason changes, and not for a status that an earlier process
+ * has already reported.
+ */
 static void add_events(const struct dc_dv_plan *plan, struct dc_dv_state *state,
                        struct dc_outcome *out)
 {
@@ -48,12 +58,14 @@ static void create_source(const struct dc_dv_observation *s, struct dc_outcome *
 {
     json_t *source = dc_dv_source_make(s->dv, &s->origin, &s->defaults);
 
-    /* Without memory there is none, which costs time and nothing else. */
+    /* If memory runs out, the source just has no cache, which is only slower. */
     (void)dc_json_put(json_object_get(source, "spec"), "cache", dc_dv_cache_make(s->cache_of));
     dc_create(out, dc_dv_source_kind(s->observed.source), source);
 }
 
-/* What cannot be had is said once, and not again while the claim is refused. */
+/*
+ * Create the PVC. Warn about ignored settings, but not again on each retry of a rejected PVC.
+ */
 static void create_claim(struct dc_view *v, const struct dc_dv_observation *s,
                          struct dc_outcome *out)
 {
@@ -91,7 +103,10 @@ static void adopt_claim(const struct dc_dv_observation *s, struct dc_outcome *ou
     dc_patch(out, DC_KUBE_PVC, s->claim, &p);
 }
 
-/* Without a claim only the Import was probed, and a new one will be. */
+/*
+ * Request a retry through the PVC's annotation. Without a PVC only the probe has failed, so
+ * delete the Import to have a new one probed.
+ */
 static void retry_source(const struct dc_dv_observation *s, const struct dc_dv_plan *plan,
                          struct dc_dv_state *state, struct dc_outcome *out)
 {
@@ -157,7 +172,7 @@ static void reconcile_datavolume(struct dc_view *v, const json_t *dv, void *memo
     struct dc_dv_observation s;
     struct dc_dv_plan plan;
 
-    if (dc_json_is_deleting(dv)) /* Kubernetes deletes what it owns */
+    if (dc_json_is_deleting(dv)) /* The garbage collector deletes the objects that it owns. */
         return;
     if (v->n_answers > 0)
         note_answer(v, state);
@@ -165,7 +180,10 @@ static void reconcile_datavolume(struct dc_view *v, const json_t *dv, void *memo
     dc_dv_plan_next(&s.observed, &plan);
     state->before = plan.step;
     dc_set_status(out, dc_dv_status_make(&s.observed, &plan, stored, v->now));
-    /* A changed status brings another reconcile, so no event is lost with a write that fails. */
+    /*
+     * Record Events only once the status is stored, so that a failed write loses none. The
+     * write triggers another reconcile.
+     */
     if (dc_status_is_stored(dv, out->status))
         add_events(&plan, state, out);
     else

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * datavolumes/controller.h - CDI's kind DataVolume, on clusters where nobody else serves it.
+ * datavolumes/controller.h - implements CDI's DataVolume on clusters without CDI.
  *
- *     controller.c     the table, and the outcome of a plan
- *     observe.c        what there is of a DataVolume, its claim and its source
- *     plan.c           what happens next, and what the status says
- *     failure.c        which failures are tried again, and CDI's words for them
- *     objects.c        the source, the claim and the status
- *     kept_claims.c    a controller of its own, by which claims stay when the kind is deleted
+ *     controller.c: defines the controller, and applies the plan
+ *     observe.c: reads a DataVolume, its PVC and its source
+ *     plan.c: decides the next action and the status
+ *     failure.c: decides on retries, and words errors as CDI does
+ *     objects.c: builds the source, the PVC and the status
+ *     kept_claims.c: a second controller, which keeps PVCs when the CRD is deleted
  *
  * Neither controller has settings.
  */

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datavolumes/failure.c - from the fields of an error to the retries of a DataVolume, and to CDI's words. */
+/*
+ * datavolumes/failure.c - maps an error to a DataVolume's retry policy and to CDI's messages.
+ */
 #include "datavolumes/failure.h"
 
 #include <stdio.h>
@@ -7,24 +9,25 @@
 
 #include "base/num.h"
 
-/* As kubelet starts a container again. */
+/* The same backoff as kubelet uses to restart a container. */
 #define FIRST_PAUSE_MS 10000
 #define LONGEST_MS     300000
 
 /*
- * A size cannot be corrected, and each try may cost a download. But clients take an import for failed after more than
- * three restarts (kubevirt-tekton-tasks, modify-data-object; CDI's alert for unusual restarts).
+ * Retries for a volume that is too small. They cannot succeed, and each may cost a download,
+ * but clients consider an import failed only after more than three restarts (modify-data-object
+ * in kubevirt-tekton-tasks, and CDI's restart alert).
  */
 #define HOPELESS_TRIES 4
 
 /* At which step CDI's importer would have failed. */
 enum stage { NO_STAGE, CONNECT, PULL, PROCESS, FIT };
 
-/* What is wrong with the source of an import, by the reasons of DC_ERR_KINDS and of claims/plan. */
+/* Errors of an import's source, by their reasons in DC_ERR_KINDS and claims/plan. */
 static const struct problem {
     const char *reason;
     enum stage stage;
-    bool passes; /* the controller of claims tries again by itself */
+    bool passes; /* The error is transient, and the PVC controller retries it itself. */
 } problems[] = {
     {"SourceNotFound", CONNECT, false},   {"AccessDenied", CONNECT, false},
     {"SourceUnreachable", CONNECT, true}, {"Timeout", CONNECT, true},
@@ -33,7 +36,10 @@ static const struct problem {
     {"ClaimTooSmall", FIT, false},
 };
 
-/* NULL: it is another one, or no import. */
+/*
+ * Return the entry for the Population's reason, or NULL if it is not listed or this is not an
+ * import.
+ */
 static const struct problem *find_problem(const struct dc_dv_observed *o)
 {
     for (size_t i = 0; o->source == DC_DV_IMPORT && i < DC_LEN(problems); i++)
@@ -69,7 +75,7 @@ uint64_t dc_dv_retry_wait_ms(const struct dc_dv_observed *o)
     return pause_ms > o->failed_ms ? pause_ms - o->failed_ms : 0;
 }
 
-/* --- Texts --- */
+/* --- Error messages --- */
 
 bool dc_dv_is_small_clone(const struct dc_dv_observed *o)
 {
@@ -88,7 +94,10 @@ static enum stage find_stage(const struct dc_dv_observed *o)
                                                                            : problem->stage;
 }
 
-/* virt-controller knows the first and the last; with the other one the phase is Failed, too. */
+/*
+ * virt-controller recognises ImagePullFailed and Error. With ChecksumError, it sees the phase
+ * Failed.
+ */
 const char *dc_dv_failure_reason(const struct dc_dv_observed *o)
 {
     if (find_stage(o) == PULL)
@@ -96,7 +105,10 @@ const char *dc_dv_failure_reason(const struct dc_dv_observed *o)
     return o->population.checksum_differs ? "ChecksumError" : "Error";
 }
 
-/* "expected status code 200, got 404. Status: 404 Not Found: ". The phrases are those of RFC 9110. */
+/*
+ * Write CDI's prefix for an HTTP error, such as "expected status code 200, got 404. Status: 404
+ * Not Found: ". The phrases are from RFC 9110.
+ */
 static void write_http_status(int status, char *ret, size_t size)
 {
     static const struct {

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * datavolumes/kept_claims.c - claims stay when the kind DataVolume is deleted.
+ * datavolumes/kept_claims.c - keeps users' PVCs when the DataVolume CRD is deleted.
  *
- * Kubernetes deletes all DataVolumes with their CRD, and then the claims that they own. So a DataVolume with a claim
- * has a finalizer, which the controller of DataVolumes sets and this one removes:
+ * Deleting the CRD deletes all DataVolumes, and with them the PVCs that they own. So the
+ * DataVolume controller adds a finalizer, which this controller removes. If the CRD is being
+ * deleted, it first removes the PVC's owner reference. It reads the CRD and the PVC from the
+ * API server, since a cache may lag.
  *
- *     a DataVolume is deleted -> read the CRD -> it is being deleted: take the owner reference off the claim
- *         -> remove the finalizer
+ * This is a separate controller because it needs only the roles in deploy/rbac. Those in
+ * deploy/cdi are removed with the CRD, or by a chart value.
  *
- * Both are read from the API server, as a cache may be behind. It is a controller of its own because the roles of
- * deploy/cdi go with the CRD, or with a value of the chart. It needs only those of deploy/rbac.
- *
- * After --release-claims nobody is left to remove the finalizer, so "orphan" takes its place, which the garbage collector
- * serves. That counts for deletions without a propagation policy, as those of a CRD's objects are (apiextensions-apiserver,
- * pkg/controller/finalizer). It is no substitute otherwise: the claim of a deleted virtual machine stays, too.
+ * After --release-claims nothing could remove the finalizer, so it is replaced with the garbage
+ * collector's "orphan". That applies to deletions without a propagation policy, as for a CRD's
+ * objects (apiextensions-apiserver, pkg/controller/finalizer). It is unsuitable in normal
+ * operation, because it would also keep the PVC of a deleted VM.
  */
 #include "base/num.h"
 #include "datavolumes/controller.h"
@@ -59,7 +59,7 @@ static void release_datavolume(struct dc_view *v, const json_t *dv, void *state,
     }
 }
 
-/* --- For --release-claims, which ends when none is held any more --- */
+/* --- For --release-claims, which exits when no DataVolume has our finalizer --- */
 
 struct context {
     struct dc_runtime *runtime;
@@ -88,11 +88,12 @@ static int open_context(void *context, struct dc_work *work, const void *setting
 
     (void)settings, (void)err;
     c->runtime = dc_work_runtime(work);
-    c->runtime->unreleased = true; /* until they are counted */
+    /* Assume that finalizers remain until they have been counted. */
+    c->runtime->unreleased = true;
     return 0;
 }
 
-/* --- The table --- */
+/* --- The controller's definition --- */
 
 static const struct dc_reconciler datavolumes = {
     .kind = DC_KUBE_DATAVOLUME,

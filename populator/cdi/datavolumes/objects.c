@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * datavolumes/objects.c - the source, the claim, the patches and the status that a DataVolume leads to.
- * Field names: deploy/cdi/datavolumes.yaml, deploy/crds.
+ * datavolumes/objects.c - builds a DataVolume's source, PVC, patches and status. The fields are
+ * defined in deploy/cdi/datavolumes.yaml and deploy/crds.
  */
 #include "datavolumes/objects.h"
 
@@ -69,7 +69,10 @@ const char *dc_dv_source_name(const json_t *dv, char ret[DC_DV_SOURCE_NAME_SIZE]
 
 #define ORPHAN "orphan"
 
-/* The version holds the patch back from a list that has changed. note is stolen; NULL: it stays as it is. */
+/*
+ * Return a merge patch that replaces one finalizer with another, guarded by the
+ * resourceVersion. `note`, if not NULL, is consumed as the new value of DC_DV_NOTE_ORPHAN.
+ */
 static json_t *swap_finalizer(const json_t *dv, const char *from, const char *to, json_t *note)
 {
     json_t *list = json_array(), *name;
@@ -118,7 +121,10 @@ bool dc_dv_release_claim(struct dc_kube_patch *patch, const json_t *claim, const
 
 /* --- The source --- */
 
-/* The other strategies are what a Clone does in any case, if the driver can. */
+/*
+ * Pass on only the strategy "copy". A Clone uses CSI cloning or snapshots by default where the
+ * driver supports them.
+ */
 static json_t *make_clone_spec(const json_t *dv, const struct dc_ds_ref *origin,
                                const struct dc_dv_storage *storage)
 {
@@ -144,8 +150,8 @@ static json_t *make_source_spec(const json_t *dv, const struct dc_ds_ref *origin
 }
 
 /*
- * The annotations that pin the Import of a DataImportCron's image. NULL for other DataVolumes, and
- * where a checksum or a registry's digest already identifies the content.
+ * The annotations that pin the Import of a DataImportCron's image. NULL for other DataVolumes,
+ * and where a checksum or a registry's digest already identifies the content.
  */
 static json_t *make_version_pin(const json_t *dv, const json_t *import_spec)
 {
@@ -174,18 +180,21 @@ json_t *dc_dv_source_make(const json_t *dv, const struct dc_ds_ref *origin,
                                    dc_owner_ref(DC_KUBE_DATAVOLUME, dv, false), "spec", spec));
 }
 
-/* --- The claim --- */
+/* --- The PVC --- */
 
 #define NOTE_ALLOCATED DC_DV_PREFIX "storage.preallocation"
 
-/* A disk fills its file system from the start; files may do so one day. */
+/* Whether the PVC holds a disk image in a file system, which is full from the start. */
 static bool is_full(const json_t *dv, const json_t *spec)
 {
     return !dc_json_text_is(spec, "volumeMode", "Block") &&
            !dc_json_text_is(dv, "spec.contentType", "archive");
 }
 
-/* Those of the DataVolume, which may be for whoever reads them on a claim. */
+/*
+ * Build the PVC's annotations. They include the DataVolume's, which may be meant for tools that
+ * read the PVC.
+ */
 static json_t *make_annotations(const json_t *dv, const json_t *spec,
                                 const struct dc_dv_defaults *defaults)
 {
@@ -209,7 +218,10 @@ static json_t *make_annotations(const json_t *dv, const json_t *spec,
         (void)json_object_set(notes, DC_NOTE_CDI_PRIORITY, priority);
     if (!dc_dv_given_source(dv) && dc_dv_preallocates(dv, defaults)) {
         (void)json_object_set_new(notes, DC_NOTE_CDI_PREALLOCATION, json_string("true"));
-        /* CDI adds it when it has filled a bound claim. Ours is bound only when it is filled. */
+        /*
+         * CDI adds this after populating a bound PVC. Ours is bound only once it is populated,
+         * so it can be set from the start.
+         */
         if (!dc_json_text_is(dv, "spec.contentType", "archive"))
             (void)json_object_set_new(notes, NOTE_ALLOCATED, json_string("true"));
     }
@@ -218,7 +230,7 @@ static json_t *make_annotations(const json_t *dv, const json_t *spec,
     return notes;
 }
 
-/* NULL: out of memory. */
+/* Build the PVC's labels, or return NULL if out of memory. */
 static json_t *make_labels(const json_t *dv, const json_t *spec)
 {
     const json_t *own = dc_json_at(dv, "metadata.labels");
@@ -231,7 +243,9 @@ static json_t *make_labels(const json_t *dv, const json_t *spec)
     return labels;
 }
 
-/* Kubernetes drops a dataSource of kinds like ours without a word. */
+/*
+ * Always use dataSourceRef, because Kubernetes silently drops a dataSource with a custom kind.
+ */
 static json_t *make_source_ref(const json_t *dv)
 {
     json_t *given = dc_dv_given_source(dv);
@@ -273,11 +287,14 @@ json_t *dc_dv_unmark_make(const json_t *claim)
 
 #define ON_WORKERS "set it in PodTemplate decant-worker"
 
-/* Of CDI's doc/annotations.md and doc/datavolume-annotations.md. */
+/*
+ * List the unsupported annotations from CDI's doc/annotations.md and
+ * doc/datavolume-annotations.md.
+ */
 static void list_ignored_notes(const json_t *dv, struct dc_ignored *ret)
 {
     static const struct {
-        const char *key, *value; /* NULL: any */
+        const char *key, *value; /* A NULL value matches any. */
         const char *why;
     } notes[] = {
         {"k8s.v1.cni.cncf.io/networks", NULL, ON_WORKERS},
@@ -346,7 +363,7 @@ int64_t dc_dv_retries(const json_t *claim)
     return (int64_t)n;
 }
 
-/* --- On the DataVolume --- */
+/* --- The DataVolume's annotations and labels --- */
 
 static bool clones_from_elsewhere(const json_t *dv)
 {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datavolumes/objects.h - the objects that a DataVolume leads to. Pure functions; the CRD has checked the spec. */
+/*
+ * datavolumes/objects.h - pure functions that build the objects for a DataVolume, whose spec
+ * the CRD has validated.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -12,71 +15,100 @@
 #include "runtime/ignored.h"
 #include "spec/spec.h"
 
-/* On a claim: a populator fills it, so that it is bound at the end and not at the start. */
+/*
+ * Annotation on a PVC: it uses a volume populator, so it is bound only after it has its data.
+ */
 #define DC_DV_NOTE_POPULATOR DC_DV_PREFIX "storage.usePopulator"
-#define DC_DV_NOTE_RESTARTS  DC_DV_PREFIX "storage.pod.restarts" /* on a claim              */
-#define DC_DV_NOTE_CLONE_TYPE \
-    DC_DV_PREFIX "cloneType" /* on a DataVolume: as a StorageProfile has it */
-/* On a DataVolume that has cloned from another namespace. Empty: the API server has asked who may, and nobody needs it. */
+/* Annotation on a PVC: the number of retries. */
+#define DC_DV_NOTE_RESTARTS DC_DV_PREFIX "storage.pod.restarts"
+/* Annotation on a DataVolume: the clone strategy, named as in a StorageProfile. */
+#define DC_DV_NOTE_CLONE_TYPE DC_DV_PREFIX "cloneType"
+/*
+ * Annotation on a DataVolume cloned from another namespace. Its value is empty: admission has
+ * authorised the clone, so no token is needed.
+ */
 #define DC_DV_NOTE_CLONE_TOKEN DC_DV_PREFIX "storage.extended.clone.token"
 
-/* What the claim is filled from if the spec has neither source nor sourceRef: its dataSourceRef, or dataSource. Else NULL. */
+/*
+ * Return the dataSourceRef or dataSource in the DataVolume's PVC spec, or NULL if it has none
+ * or uses `source` or `sourceRef`.
+ */
 json_t *dc_dv_given_source(const json_t *dv);
-/* Of a given source of another group: IMPORT. */
+/* Return the type of the DataVolume's source. Another populator's kind counts as an import. */
 enum dc_dv_source dc_dv_source(const json_t *dv);
-enum dc_kube_kind dc_dv_source_kind(enum dc_dv_source source); /* DC_KUBE_IMPORT */
+/* Return the API kind for a type of source, such as DC_KUBE_IMPORT. */
+enum dc_kube_kind dc_dv_source_kind(enum dc_dv_source source);
 
 /*
- * Annotations that the DataVolume lacks and clients of CDI look for, when its claim is filled: how it was cloned
- * (clone_type; "": it was not), and that the claim was restored with its data. NULL: none, or out of memory.
+ * Return the missing annotations that CDI's clients expect on a populated DataVolume: its
+ * `clone_type` ("" if not cloned), and whether its PVC was restored with data. NULL if none are
+ * missing or memory runs out.
  */
 json_t *dc_dv_notes_make(const json_t *dv, const json_t *claim, const char *clone_type);
 /*
- * The same with labels: those by which KubeVirt infers instance type and preference, from the claim, which has those of a
- * container image, or from what it is cloned from (may be NULL). Only if the DataVolume has none of them.
+ * Return the labels from which KubeVirt infers the instance type and preference, or NULL if the
+ * DataVolume already has any. They come from the PVC, which has those of a container image, or
+ * else from the clone source `origin`, which may be NULL.
  */
 json_t *dc_dv_labels_make(const json_t *dv, const json_t *claim, const json_t *origin);
 
-/* How often this controller has had the source tried again, in the annotation for that on the claim. */
+/* Return a PVC merge patch that requests a retry and records the retry count. */
 json_t *dc_dv_retry_make(int64_t retries);
-int64_t dc_dv_retries(const json_t *claim); /* 0: none, or a person has asked for it */
+/* Return the PVC's count of automatic retries, or 0 if a user has set the retry annotation. */
+int64_t dc_dv_retries(const json_t *claim);
 
-/* On a claim whose file system a disk fills from the start: the alerts of OpenShift leave it out. */
+/*
+ * Label that exempts a PVC from OpenShift's alerts, because a disk image fills its file system
+ * from the start.
+ */
 #define DC_DV_LABEL_FULL "alerts.k8s.io/KubePersistentVolumeFillingUp"
 
-/* "datavolume-UID": no object of a user has that name. */
+/* A DataVolume's source is named "datavolume-UID", which cannot clash with a user's object. */
 #define DC_DV_SOURCE_PREFIX    DC_DATAVOLUME_SOURCE_PREFIX
 #define DC_DV_SOURCE_NAME_SIZE (DC_UID_SIZE + 12)
 const char *dc_dv_source_name(const json_t *dv, char ret[DC_DV_SOURCE_NAME_SIZE]);
 
-/* The Import, Clone or Upload. origin: what a Clone is of. NULL: out of memory. */
+/*
+ * Build the DataVolume's Import, Clone or Upload, or return NULL if out of memory. `origin` is
+ * the source of a Clone.
+ */
 json_t *dc_dv_source_make(const json_t *dv, const struct dc_ds_ref *origin,
                           const struct dc_dv_defaults *defaults);
 
-/* The claim, which names the source. NULL: out of memory. */
+/* Build the DataVolume's PVC, which references the source, or return NULL if out of memory. */
 json_t *dc_dv_claim_make(const json_t *dv, const struct dc_dv_defaults *defaults);
 
 /*
- * A merge patch against the marks of runtime/prune_marks.h, which CDI and earlier versions have copied to the claim.
- * NULL: it has none, or was not made for a DataVolume and may be in somebody's manifests itself.
+ * Return a merge patch that removes the GitOps tracking markers (runtime/prune_marks.h) that
+ * CDI and older releases copied to the PVC. NULL if it has none, or was not created for a
+ * DataVolume and may have its own manifest.
  */
 json_t *dc_dv_unmark_make(const json_t *claim);
 
-/* What the DataVolume asks for in vain. */
+/* List the DataVolume's settings that Decant ignores. */
 void dc_dv_list_ignored(const json_t *dv, const struct dc_dv_defaults *defaults,
                         struct dc_ignored *ret);
 
-/* On a DataVolume: its finalizer "orphan" stands in for ours, and was not set by its owner. */
+/*
+ * Annotation on a DataVolume: Decant, not the user, added the "orphan" finalizer in place of
+ * its own.
+ */
 #define DC_DV_NOTE_ORPHAN DC_PREFIX "added-orphan"
 /*
- * Merge patches that put our finalizer on a DataVolume, and that leave Kubernetes' "orphan" in its place for the time
- * without Decant: see kept_claims.c. NULL: out of memory.
+ * Return a merge patch that adds our finalizer, or one that replaces it with "orphan" before
+ * Decant is uninstalled; see kept_claims.c. NULL if out of memory.
  */
 json_t *dc_dv_hold_make(const json_t *dv);
 json_t *dc_dv_leave_make(const json_t *dv);
-/* Take the owner with this UID off the claim. False: it has none such, and the patch is untouched. */
+/*
+ * Append operations that remove the PVC's owner reference with this UID. Returns false, leaving
+ * the patch unchanged, if there is none.
+ */
 bool dc_dv_release_claim(struct dc_kube_patch *patch, const json_t *claim, const char *uid);
 
-/* The status; previous, which may be NULL, has the times of conditions that stay as they are. */
+/*
+ * Build the DataVolume's status. `previous`, which may be NULL, supplies the timestamps of
+ * unchanged conditions.
+ */
 json_t *dc_dv_status_make(const struct dc_dv_observed *o, const struct dc_dv_plan *plan,
                           const json_t *previous, const char *now);

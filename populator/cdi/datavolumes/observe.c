@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datavolumes/observe.c - from the objects around a DataVolume to the facts that its plan needs. */
+/*
+ * datavolumes/observe.c - reduces a DataVolume and its related objects to the input of its
+ * plan.
+ */
 #include "datavolumes/observe.h"
 
 #include <stdio.h>
@@ -12,7 +15,7 @@
 #include "profiles/profiles.h"
 #include "runtime/storage/claim_data.h"
 
-/* --- The claim --- */
+/* --- The PVC --- */
 
 static const json_t *find_controller(const json_t *claim)
 {
@@ -44,8 +47,9 @@ static bool has_feature_gate(struct dc_view *v, const char *gate)
 }
 
 /*
- * A claim that a restore has made for this DataVolume, or that it may take over; but not one that was created for it
- * and whose owner somebody took away (CDI, pkg/controller/common/util.go, AllowClaimAdoption).
+ * Whether the DataVolume may adopt an unowned PVC: a restore created the PVC for it, or
+ * adoption is enabled. A PVC that it created itself and that was then orphaned is not adopted
+ * again. See AllowClaimAdoption in CDI's pkg/controller/common/util.go.
  */
 static bool is_adoptable(struct dc_view *v, const json_t *dv, const json_t *claim)
 {
@@ -55,7 +59,10 @@ static bool is_adoptable(struct dc_view *v, const json_t *dv, const json_t *clai
         return true;
     if (has_note(claim, DC_DV_NOTE_CREATED_FOR, dc_uid(dv)))
         return false;
-    /* A DataImportCron looks for a user's claim of the name first, but its cache may lag. */
+    /*
+     * A DataImportCron's image must not adopt a user's PVC. That controller checks too, but its
+     * cache may lag.
+     */
     if (dc_json_label(dv, DC_DS_LABEL_CRON) && !dc_json_label(claim, DC_DS_LABEL_CRON))
         return false;
     return allowed ? strcmp(allowed, "true") == 0
@@ -88,8 +95,8 @@ static void observe_claim(struct dc_view *v, const json_t *dv, const json_t *cla
 }
 
 /*
- * error: status.error of a Population or an Import. Version 0.1 wrote none, and an old CRD drops it: then the fields are
- * recovered from the condition, whose message keeps its own advice.
+ * Read `error`, the status.error of a Population or an Import. Version 0.1 did not write it and
+ * old CRDs drop it, so fall back to the condition, whose message includes its own advice.
  */
 static void observe_error(const json_t *error, const json_t *condition,
                           struct dc_dv_observed *o)
@@ -130,7 +137,10 @@ static void observe_population(const json_t *population, struct dc_dv_observed *
     o->population.attempt = dc_json_int(status, "attempt");
 }
 
-/* Whatever the Population says, which may be behind or gone. */
+/*
+ * Check whether the bound volume was populated. This overrides the Population, which may be
+ * stale or deleted.
+ */
 static void observe_data(struct dc_view *v, struct dc_dv_observation *s)
 {
     enum dc_claim_data data = dc_claim_data_see(v, s->claim);
@@ -153,7 +163,10 @@ static void observe_data(struct dc_view *v, struct dc_dv_observation *s)
     o->population.checksum_differs = false;
 }
 
-/* The Population has the name of its claim, and that of an older one may still be there. */
+/*
+ * Return the PVC's Population. Check its owner, since one from an earlier PVC of the same name
+ * may remain.
+ */
 static const json_t *find_population(struct dc_view *v, const json_t *claim)
 {
     const json_t *population =
@@ -162,7 +175,10 @@ static const json_t *find_population(struct dc_view *v, const json_t *claim)
     return dc_is_owned_by(population, claim) ? population : NULL;
 }
 
-/* In the words of a StorageProfile: the driver has cloned as that says, if it could. */
+/*
+ * Translate a Population's strategy to a StorageProfile's terms, assuming that a CSI clone used
+ * the profile's method.
+ */
 static const char *name_clone_type(const struct dc_dv_defaults *defaults, const char *strategy)
 {
     const char *wanted = dc_clone_strategy(defaults->storage.class, defaults->storage.profile,
@@ -186,7 +202,7 @@ static void observe_notes(const json_t *population, struct dc_dv_observation *s)
         dc_json_text_is(s->cloned, "metadata.namespace", dc_namespace(s->dv));
 }
 
-/* --- What is cloned --- */
+/* --- The source of a clone --- */
 
 static struct dc_ds_ref read_clone(const json_t *clone)
 {
@@ -204,8 +220,8 @@ static bool is_same(const struct dc_ds_ref *a, const struct dc_ds_ref *b)
 }
 
 /*
- * The API server has asked whether this user may clone from the namespace of the DataSource (deploy/cdi/admission.yaml).
- * Nobody has asked for a third one, to which whoever writes the DataSource could lead.
+ * Resolve spec.sourceRef. Admission has authorised cloning only from the DataSource's namespace
+ * (deploy/cdi/admission.yaml), so reject a DataSource that points to a third namespace.
  */
 static enum dc_dv_reference resolve_reference(struct dc_view *v, struct dc_dv_observation *s,
                                               struct dc_ds_ref *ret)
@@ -239,7 +255,10 @@ static enum dc_dv_reference resolve_reference(struct dc_view *v, struct dc_dv_ob
     return plan.ready ? DC_DV_REFERENCE_KNOWN : DC_DV_REFERENCE_WAITS;
 }
 
-/* NULL: it does not exist, and observed.missing has its name, borrowed from the view; or ref is none. */
+/*
+ * Return the PVC or snapshot to clone, or NULL. If it is referenced but does not exist,
+ * o->missing borrows its name.
+ */
 static const json_t *find_cloned(struct dc_view *v, const struct dc_ds_ref *ref,
                                  struct dc_dv_observed *o)
 {
@@ -262,7 +281,10 @@ static bool is_broken(struct dc_view *v, bool snapshot, const json_t *cloned)
                     : dc_claim_data_see(v, cloned) == DC_DATA_MISSING;
 }
 
-/* Of a claim that exists it does not matter any more. */
+/*
+ * Find the source of a clone. Once the PVC exists, use the Clone's source and ignore later
+ * changes of sourceRef.
+ */
 static void observe_source(struct dc_view *v, struct dc_dv_observation *s)
 {
     struct dc_dv_observed *o = &s->observed;
@@ -297,7 +319,10 @@ static void observe_source(struct dc_view *v, struct dc_dv_observation *s)
             : DC_DV_REFERENCE_KNOWN;
 }
 
-/* A Clone keeps its cache, and its image, only while new disks would get the same. */
+/*
+ * Decide whether to keep the source for its cache. A Clone is kept only while new DataVolumes
+ * would get the same image and cache settings.
+ */
 static void observe_cache(struct dc_view *v, struct dc_dv_observation *s)
 {
     const json_t *has = dc_json_at(s->source, "spec.cache");
@@ -315,9 +340,12 @@ static void observe_cache(struct dc_view *v, struct dc_dv_observation *s)
     }
 }
 
-/* --- What the spec leaves open --- */
+/* --- Defaults for fields that the spec omits --- */
 
-/* Where the driver does not tell it: that of the claim of which it was taken, which may have grown since. */
+/*
+ * Return a snapshot's size if its driver does not report one: from our annotation, or else from
+ * its PVC, which may have grown since.
+ */
 static uint64_t find_snapshot_size(struct dc_view *v, const json_t *snapshot)
 {
     const char *noted = dc_json_annotation(snapshot, DC_DV_NOTE_SOURCE_SIZE);
@@ -333,7 +361,7 @@ static uint64_t find_snapshot_size(struct dc_view *v, const json_t *snapshot)
                : 0;
 }
 
-/* A clone is as large as what it is made from. */
+/* Take a clone's default size and volume mode from its source. */
 static void observe_origin(struct dc_view *v, const struct dc_ds_ref *ref,
                            struct dc_dv_defaults *ret)
 {
@@ -352,7 +380,7 @@ static void observe_origin(struct dc_view *v, const struct dc_ds_ref *ref,
     ret->files = mode && strcmp(mode, "Filesystem") == 0;
 }
 
-/* What Decant found in the header of the image: see claims/probe.c. */
+/* Take the default size from the Import's probe of the image header; see claims/probe.c. */
 static enum dc_dv_size observe_image(const json_t *import, struct dc_dv_defaults *ret)
 {
     const json_t *probed =
@@ -381,7 +409,7 @@ static enum dc_dv_size observe_size(struct dc_view *v, struct dc_dv_observation 
     return observe_image(s->source, &s->defaults);
 }
 
-/* As long as there is no claim: why the size of the image is not known, as a Population would say it. */
+/* Before the PVC exists, report a failed size probe as if it were a Population's error. */
 static void observe_problem(const json_t *import, struct dc_dv_observed *o)
 {
     const json_t *probed =
@@ -395,9 +423,12 @@ static void observe_problem(const json_t *import, struct dc_dv_observed *o)
     o->population.last_error = o->population.message;
 }
 
-/* --- All of it --- */
+/* --- The complete observation --- */
 
-/* What was reported for an earlier claim says nothing about this one; what was without any does. */
+/*
+ * Reset the remembered phase and retries when the PVC is deleted or replaced. Keep those from
+ * before the first PVC existed.
+ */
 static void note_claim(const json_t *dv, const json_t *claim, struct dc_dv_state *state)
 {
     if (!state->observed)
@@ -411,7 +442,10 @@ static void note_claim(const json_t *dv, const json_t *claim, struct dc_dv_state
     (void)snprintf(state->claim_uid, sizeof state->claim_uid, "%s", dc_uid(claim));
 }
 
-/* A new process begins with a whole pause. */
+/*
+ * Track how long the Population has been Failed. A controller restart begins the backoff delay
+ * again.
+ */
 static void observe_state(const struct dc_view *v, struct dc_dv_state *state,
                           struct dc_dv_observed *o)
 {
@@ -427,7 +461,11 @@ static void observe_state(const struct dc_view *v, struct dc_dv_state *state,
     o->refusal.message = state->refused;
 }
 
-/* Modes cannot be changed, so they are assumed as late as can be: Decant fills nothing before the driver is installed. */
+/*
+ * Return the StorageClass's name if its modes would have to be guessed and its CSIDriver is
+ * missing, or else NULL. Modes are immutable, and nothing can be populated without the driver,
+ * so it is better to wait.
+ */
 static const char *find_untold_class(struct dc_view *v, const struct dc_dv_observation *s)
 {
     const json_t *class = s->defaults.storage.class;
@@ -457,13 +495,16 @@ void dc_dv_observe(struct dc_view *v, const json_t *dv, struct dc_dv_state *stat
         ret->source =
             dc_view_get(v, dc_dv_source_kind(o->source), ns, dc_dv_source_name(dv, name));
     o->source_exists = ret->source != NULL;
-    /* A given one is not read: it takes data when its claim is being filled. */
+    /*
+     * A user-supplied Upload is not read. Assume that it accepts data while its PVC is being
+     * populated.
+     */
     o->upload_ready = o->source_given || dc_json_has_condition(ret->source, "Ready");
     ret->defaults.storage = dc_dv_choose_storage(v, dv);
     ret->claim = dc_view_get(v, DC_KUBE_PVC, ns, o->name);
     ret->static_volume = ret->claim ? NULL : dc_dv_find_static_volume(v, dv);
     if (ret->static_volume) {
-        o->source_given = true; /* no source is created, and nothing is waited for */
+        o->source_given = true; /* A static PV needs no source, and nothing to wait for. */
         o->reference.message = "";
     } else {
         observe_source(v, ret);

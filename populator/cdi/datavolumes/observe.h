@@ -1,35 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datavolumes/observe.h - what there is of a DataVolume, its claim and its source. */
+/* datavolumes/observe.h - reads the state of a DataVolume, its PVC and its source. */
 #pragma once
 #include "datavolumes/objects.h"
 #include "runtime/frame/view.h"
 
-/* What the controller remembers of one DataVolume. Nothing here is needed to be right: a new process starts with zeros. */
+/*
+ * In-memory state of one DataVolume. Correctness does not depend on it, since a restart zeroes
+ * it.
+ */
 struct dc_dv_state {
-    bool observed;               /* at least once */
-    bool reported;               /* this process has changed the status */
-    char claim_uid[DC_UID_SIZE]; /* of the claim that `before` and `retries` are about */
+    bool observed;               /* The DataVolume has been observed at least once. */
+    bool reported;               /* This process has changed the status. */
+    char claim_uid[DC_UID_SIZE]; /* The PVC to which `before` and `retries` apply. */
     enum dc_dv_step before;
-    int64_t retries;          /* of a source that could not be used */
-    uint64_t failed_since_ms; /* 0: it has not failed               */
+    int64_t retries;          /* Number of retries after source errors. */
+    uint64_t failed_since_ms; /* When the current failure was first seen, or 0. */
     enum dc_dv_refusal refusal;
-    char refused[DC_DV_TEXT_SIZE]; /* why                      */
-    char event[64];                /* reason of the last Event */
+    char refused[DC_DV_TEXT_SIZE]; /* The API server's message for the last rejected request. */
+    char event[64];                /* Reason of the last Event. */
 };
 
-/* Borrowed from the view and the state. */
+/* The result of dc_dv_observe(). Pointers are borrowed from the view and the state. */
 struct dc_dv_observation {
     struct dc_dv_observed observed;
     const json_t *dv;
-    const json_t *claim;     /* NULL: there is none */
-    const json_t *source;    /* the same */
-    struct dc_ds_ref origin; /* what a new Clone is to be of; NOTHING: that is not known */
+    const json_t *claim;     /* The PVC, or NULL. */
+    const json_t *source;    /* The Import, Clone or Upload, or NULL. */
+    struct dc_ds_ref origin; /* The source for a new Clone, or DC_DS_NOTHING if unknown. */
     struct dc_dv_defaults defaults;
-    const json_t *static_volume; /* for a new claim: see static_volume.h; NULL */
-    const json_t *cloned;   /* what the claim is cloned from, until the Clone is gone; NULL */
-    const json_t *cache_of; /* who asks for a cache for a new source: see cache.h; NULL */
-    const char *clone_type; /* how the claim is cloned; "": it is not, or nobody knows yet */
-    char why[2 * DC_DS_TEXT_SIZE]; /* for observed.reference.message, or that of population */
+    /* An existing PV for the new PVC, or NULL; see static_volume.h. */
+    const json_t *static_volume;
+    /* The PVC or snapshot being cloned, or NULL, as after the Clone is deleted. */
+    const json_t *cloned;
+    /* The object whose annotations configure caching, or NULL; see cache.h. */
+    const json_t *cache_of;
+    /* The clone strategy, or "" if this is no clone or it is not known yet. */
+    const char *clone_type;
+    /* Buffer for the messages in observed.reference and observed.population. */
+    char why[2 * DC_DS_TEXT_SIZE];
 };
 
 void dc_dv_observe(struct dc_view *v, const json_t *dv, struct dc_dv_state *state,

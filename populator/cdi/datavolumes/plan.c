@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datavolumes/plan.c - the next action of a DataVolume, its phase, its conditions and its events. */
+/*
+ * datavolumes/plan.c - the next action of a DataVolume, its phase, its conditions and its
+ * events.
+ */
 #include "datavolumes/plan.h"
 
 #include <stdarg.h>
@@ -46,9 +49,9 @@ enum dc_dv_step dc_dv_step_of(const char *phase)
     return DC_DV_PENDING;
 }
 
-/* --- What to do --- */
+/* --- Choosing the action --- */
 
-/* Whether the Population is about this DataVolume. */
+/* Whether the Population belongs to this DataVolume, so that the status should mirror it. */
 static bool is_mirrored(const struct dc_dv_observed *o)
 {
     if (o->claim.owner == DC_DV_NO_CLAIM)
@@ -56,7 +59,7 @@ static bool is_mirrored(const struct dc_dv_observed *o)
     return o->claim.owner == DC_DV_OWN || o->pre_populated;
 }
 
-/* It is not known yet what is cloned, or it is known that it cannot be. */
+/* Whether the PVC cannot be created because sourceRef is unresolved or forbidden. */
 static bool lacks_origin(const struct dc_dv_observed *o)
 {
     return o->claim.owner == DC_DV_NO_CLAIM && !o->pre_populated &&
@@ -69,7 +72,10 @@ static bool is_filled(const struct dc_dv_observed *o)
     return o->claim.bound && !o->claim.unproven;
 }
 
-/* Before that, a source of another namespace may still lack its grant. */
+/*
+ * Whether the clone source's labels may be copied. In earlier phases, access to another
+ * namespace may not have been granted yet.
+ */
 static bool may_read_source(const struct dc_dv_observed *o)
 {
     return o->origin_local || is_filled(o) || o->population.phase == DC_PHASE_Provisioning ||
@@ -81,7 +87,10 @@ static enum dc_dv_action plan_new_claim(const struct dc_dv_observed *o)
 {
     if (o->pre_populated)
         return DC_DV_REST;
-    /* A claim that was refused may wait for days, and what it was to be cloned from be gone. */
+    /*
+     * A rejected PVC may wait for days, by which time the old image may be deleted. Recreate
+     * the Clone for the current one.
+     */
     if (o->reference.state == DC_DV_REFERENCE_CHANGED && o->refusal.kind != DC_DV_ACCEPTED)
         return DC_DV_DELETE_SOURCE;
     if (lacks_origin(o) || o->size == DC_DV_SIZE_OF_ORIGIN || o->size == DC_DV_SIZE_UNTOLD ||
@@ -121,9 +130,9 @@ static enum dc_dv_action plan_action(const struct dc_dv_observed *o)
     return DC_DV_REST;
 }
 
-/* --- What to say --- */
+/* --- Computing the status --- */
 
-/* No claim is there, and none can be created yet. */
+/* Whether the PVC cannot be created because its size is unknown. */
 static bool lacks_size(const struct dc_dv_observed *o)
 {
     return o->claim.owner == DC_DV_NO_CLAIM && !o->pre_populated &&
@@ -136,19 +145,23 @@ static bool lacks_modes(const struct dc_dv_observed *o)
            (o->lacks_class || o->untold_by);
 }
 
-/* What is cloned is still being written, filled or taken. For the reason Error, KubeVirt would show DataVolumeError. */
+/*
+ * Whether the clone's source is only in use or not ready yet. That must not get the reason
+ * Error, which KubeVirt shows as DataVolumeError.
+ */
 static bool is_source_busy(const struct dc_dv_observed *o)
 {
     const char *reason = o->population.reason;
 
+    /* Just created. */
     return strcmp(reason, "CloneSourceInUse") == 0 ||
            (!o->origin_broken && !o->source_given && !o->missing &&
-            (strcmp(reason, "CloneSourceNotFound") == 0 || /* it has just come */
+            (strcmp(reason, "CloneSourceNotFound") == 0 ||
              strcmp(reason, "CloneSourceNotBound") == 0 ||
              strcmp(reason, "SnapshotNotReady") == 0));
 }
 
-/* The claim is there, and waits for what it is to be cloned from. */
+/* Whether the PVC exists, and is waiting for a clone source that does not. */
 static bool waits_for_source(const struct dc_dv_observed *o)
 {
     return o->missing && o->claim.owner == DC_DV_OWN && !o->claim.bound &&
@@ -161,7 +174,10 @@ static bool lacks_source(const struct dc_dv_observed *o)
                                    o->reference.state != DC_DV_REFERENCE_FORBIDDEN);
 }
 
-/* What the Population says is a problem: then its latest error is what it says. */
+/*
+ * Whether the Population's message is an error: it has failed, or the message equals its
+ * lastError.
+ */
 static bool has_problem(const struct dc_dv_observed *o)
 {
     return o->population.phase == DC_PHASE_Failed ||
@@ -174,7 +190,11 @@ static enum dc_dv_step mirror_population(const struct dc_dv_observed *o)
     if (has_problem(o) && dc_dv_cannot_read(o))
         return DC_DV_RUNNING;
     switch (o->population.phase) {
-    case DC_PHASE_NONE: /* what is provided may wait for the virtual machine, which waits for us */
+    case DC_PHASE_NONE:
+        /*
+         * Such a PVC may be waiting for the VM's pod, which KubeVirt starts only in the phase
+         * PendingPopulation.
+         */
         return o->claim.provided ? DC_DV_WAITING : DC_DV_PENDING;
     case DC_PHASE_Pending:
         return strcmp(o->population.reason, "WaitForFirstConsumer") == 0 ? DC_DV_WAITING
@@ -185,7 +205,7 @@ static enum dc_dv_step mirror_population(const struct dc_dv_observed *o)
     case DC_PHASE_Filling:
         return o->source == DC_DV_UPLOAD && !o->upload_ready ? DC_DV_SCHEDULED : DC_DV_RUNNING;
     case DC_PHASE_Rebinding:
-    case DC_PHASE_Succeeded: /* the claim is not seen as bound yet */
+    case DC_PHASE_Succeeded: /* The PVC has not been seen as Bound yet. */
         return DC_DV_RUNNING;
     case DC_PHASE_Failed:
         break;
@@ -194,8 +214,9 @@ static enum dc_dv_step mirror_population(const struct dc_dv_observed *o)
 }
 
 /*
- * Clients take a phase that goes back for a new DataVolume: a fill that starts over stays in progress. But KubeVirt
- * starts the pod that a claim waits for only in the phase PendingPopulation, whatever was waited for before.
+ * Choose the stage. Clients mistake a phase that goes backwards for a new DataVolume, so a
+ * restarted import stays in progress. The exception is PendingPopulation, the only phase in
+ * which KubeVirt starts the pod that the PVC waits for.
  */
 static enum dc_dv_step plan_step(const struct dc_dv_observed *o)
 {
@@ -251,7 +272,7 @@ static void report_no_claim(const struct dc_dv_observed *o, struct dc_dv_conditi
                           : "");
 }
 
-/* virt-controller looks for ErrExceededQuota here. */
+/* Compute the Bound condition, which virt-controller checks for ErrExceededQuota. */
 static void plan_bound(const struct dc_dv_observed *o, struct dc_dv_condition *c)
 {
     if (!is_mirrored(o) && o->refusal.kind != DC_DV_ACCEPTED)
@@ -297,7 +318,10 @@ static void plan_bound(const struct dc_dv_observed *o, struct dc_dv_condition *c
         set_condition(c, false, "Pending", "PVC %s Pending", o->name);
 }
 
-/* Clients compare all reasons but those of a Population. */
+/*
+ * Compute the Running condition. Clients match its reasons, except those copied from the
+ * Population.
+ */
 static void plan_running(const struct dc_dv_observed *o, enum dc_dv_step step,
                          struct dc_dv_condition *c)
 {
@@ -316,7 +340,7 @@ static void plan_running(const struct dc_dv_observed *o, enum dc_dv_step step,
         set_condition(c, false, o->population.reason, "%s", o->population.message);
 }
 
-/* Ready has a reason only where CDI gives it one. */
+/* Compute the Ready condition, with a reason only where CDI sets one. */
 static void plan_ready(const struct dc_dv_observed *o, struct dc_dv_plan *p)
 {
     bool quota = !is_mirrored(o) && o->refusal.kind == DC_DV_QUOTA;
@@ -356,7 +380,10 @@ static void plan_event(const struct dc_dv_observed *o, struct dc_dv_plan *p)
     }
 }
 
-/* The first attempt of an upload only waits for its sender, without the volume. */
+/*
+ * Compute restartCount. An upload normally takes two attempts, since the first only waits for
+ * the client, without a volume.
+ */
 static int64_t count_restarts(const struct dc_dv_observed *o)
 {
     const int64_t usual = o->source == DC_DV_UPLOAD ? 2 : 1;

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * datavolumes/plan.h - what happens next to a DataVolume, and what its status says. A pure function.
+ * datavolumes/plan.h - a pure function that decides a DataVolume's next action and its status.
  *
- *     no claim -> sourceRef: wait for the DataSource
- *         -> create the source (Import, Clone, Upload)
- *         -> no size: wait until the Import's status has it
- *         -> create the claim that names the source
- *         -> the controller of claims fills it -> bound, and its volume is marked as filled -> delete the source
- *     the source cannot be used -> after a pause, have it tried again: see failure.h
+ *     1. With sourceRef, wait for the DataSource.
+ *     2. Create the source: an Import, a Clone or an Upload.
+ *     3. Without a size, wait until the Import's status reports one.
+ *     4. Create the PVC, which the PVC controller populates.
+ *     5. Once the PVC is bound to a populated volume, delete the source.
  *
- * The status mirrors the claim and its Population. The phases, conditions and reasons are those of CDI, as far as
- * KubeVirt, virtctl and others read them (kubevirt.io/containerized-data-importer-api, types.go).
+ * A failed import is retried after a backoff; see failure.h. The status mirrors the PVC and its
+ * Population. Phases, conditions and reasons follow CDI wherever KubeVirt, virtctl and others
+ * read them (kubevirt.io/containerized-data-importer-api, types.go).
  */
 #pragma once
 #include <stdbool.h>
@@ -23,15 +23,18 @@ enum dc_dv_source { DC_DV_IMPORT, DC_DV_CLONE, DC_DV_UPLOAD };
 
 enum dc_dv_owner {
     DC_DV_NO_CLAIM,
-    DC_DV_OWN,       /* the DataVolume is its controller                     */
-    DC_DV_ADOPTABLE, /* nobody is, and the DataVolume is meant to become it  */
+    DC_DV_OWN,       /* The DataVolume is the PVC's controller. */
+    DC_DV_ADOPTABLE, /* The PVC has no controller, and the DataVolume should adopt it. */
     DC_DV_FOREIGN,
 };
 
-/* How far a DataVolume is, in order. Its phase is this with the kind of source: see dc_dv_phase(). */
+/*
+ * The stages of a DataVolume, in order. dc_dv_phase() combines one with the type of source into
+ * a phase.
+ */
 enum dc_dv_step {
     DC_DV_PENDING,
-    DC_DV_WAITING, /* for the first consumer */
+    DC_DV_WAITING, /* Waiting for the first consumer. */
     DC_DV_SCHEDULED,
     DC_DV_RUNNING,
     DC_DV_SUCCEEDED,
@@ -39,74 +42,80 @@ enum dc_dv_step {
     DC_DV_STEPS
 };
 
-/* Whether it is known how large a new claim has to be. */
+/* Whether the size of the new PVC is known. */
 enum dc_dv_size {
     DC_DV_SIZE_KNOWN,
-    DC_DV_SIZE_OF_ORIGIN, /* what is cloned is not there yet                                  */
-    DC_DV_SIZE_ASKED,     /* nobody has looked at the image yet                               */
-    DC_DV_SIZE_UNTOLD,    /* the image, or the snapshot, does not tell                        */
+    DC_DV_SIZE_OF_ORIGIN, /* Waiting for the clone's source, which determines the size. */
+    DC_DV_SIZE_ASKED,     /* The image has not been probed yet. */
+    DC_DV_SIZE_UNTOLD,    /* The image or snapshot does not report its size. */
 };
 
-/* Whether it is known what sourceRef leads to, as long as there is no claim. */
+/* The state of resolving spec.sourceRef, before the PVC exists. */
 enum dc_dv_reference {
-    DC_DV_REFERENCE_KNOWN,     /* or there is no sourceRef                                   */
-    DC_DV_REFERENCE_WAITS,     /* the DataSource is missing, or not ready                    */
-    DC_DV_REFERENCE_FORBIDDEN, /* it leads to a namespace from which this user may not clone */
-    DC_DV_REFERENCE_CHANGED,   /* since the Clone was created                                */
+    DC_DV_REFERENCE_KNOWN, /* Resolved, or there is no sourceRef. */
+    DC_DV_REFERENCE_WAITS, /* The DataSource is missing or not ready. */
+    /* The DataSource points to a namespace for which cloning was not authorised. */
+    DC_DV_REFERENCE_FORBIDDEN,
+    /* The DataSource's target has changed since the Clone was created. */
+    DC_DV_REFERENCE_CHANGED,
 };
 
-/* What the API server said to the source or the claim that was to be created. */
+/* The API server's response to creating the source or the PVC. */
 enum dc_dv_refusal { DC_DV_ACCEPTED, DC_DV_QUOTA, DC_DV_INVALID };
 
-/* Texts are borrowed; "" where there is none. */
+/* The input of the plan. Strings are borrowed, and are "" if absent unless stated otherwise. */
 struct dc_dv_observed {
-    const char *name; /* of the DataVolume, and of its claim */
+    const char *name; /* Name of both the DataVolume and its PVC. */
     enum dc_dv_source source;
-    const char *member; /* of spec.source that is imported: "http" */
+    const char *member; /* The imported field of spec.source, such as "http". */
     bool deleting;
-    bool pre_populated; /* somebody else creates the claim */
-    bool source_given;  /* the user has made the source, and keeps it */
-    bool source_stays;  /* it has a cache, which would go with it */
-    bool source_exists; /* that was created for this DataVolume       */
-    bool upload_ready;  /* the Upload takes data                      */
+    bool pre_populated; /* Something else, such as a restore, creates the PVC. */
+    bool source_given;  /* The user supplies and manages the source. */
+    bool source_stays;  /* Keep the source, because deleting it would drop its cache. */
+    bool source_exists; /* The source generated for this DataVolume exists. */
+    bool upload_ready;  /* The Upload accepts data. */
     enum dc_dv_size size;
-    const char
-        *missing; /* name of the claim or snapshot to clone, if it does not exist; NULL */
-    bool missing_snapshot; /* which of the two it is                                       */
-    bool origin_broken;    /* it exists, and will not get its data by waiting              */
-    bool origin_local;     /* what is cloned is in the same namespace */
-    bool lacks_notes;      /* that clients look for on the DataVolume                      */
-    bool lacks_labels;     /* the same; KubeVirt needs them to create the machine */
-    bool lacks_finalizer;  /* see kept_claims.c                                            */
-    bool lacks_class;      /* which is to tell the modes of a new claim                    */
-    const char *untold_by; /* a class whose profile does not, and may yet; NULL: none      */
+    /* Name of the PVC or snapshot to clone if it does not exist, or else NULL. */
+    const char *missing;
+    bool missing_snapshot; /* The missing source is a snapshot, not a PVC. */
+    bool origin_broken;    /* The clone's source exists, but will never become usable. */
+    bool origin_local;     /* The clone's source is in the same namespace. */
+    bool lacks_notes;      /* The DataVolume lacks annotations that CDI's clients expect. */
+    bool lacks_labels; /* The DataVolume lacks labels that KubeVirt needs to create the VM. */
+    bool lacks_finalizer; /* The DataVolume lacks the finalizer described in kept_claims.c. */
+    bool lacks_class; /* The StorageClass that should supply the PVC's modes does not exist. */
+    /* A StorageClass whose StorageProfile does not supply modes yet, or NULL. */
+    const char *untold_by;
     struct {
         enum dc_dv_reference state;
-        const char *message; /* why it waits or is forbidden */
+        const char *message; /* Why sourceRef is unresolved or forbidden. */
     } reference;
-    enum dc_dv_step before; /* reported for the same claim; PENDING: nothing */
+    enum dc_dv_step before; /* The stage last reported for this PVC, or DC_DV_PENDING. */
     struct {
         enum dc_dv_owner owner;
         bool deleting, bound, lost;
-        bool unproven; /* bound, and nothing shows yet that the volume has its data      */
-        bool unfilled; /* ... and it has not: population says so                         */
-        bool held;     /* by our finalizer: the fill is not over                         */
-        bool prunable; /* it has inherited a mark by which a tool would delete it        */
-        bool provided; /* it names no source of ours: its volume comes with all its data */
+        bool unproven; /* The PVC is bound, but not known to be populated. */
+        /* The PVC is bound to an unpopulated volume. `population` has the error. */
+        bool unfilled;
+        bool held; /* The PVC still has our finalizer, so populating has not finished. */
+        /* The PVC has inherited a marker that could make a GitOps tool prune it. */
+        bool prunable;
+        /* The PVC has no Decant source, so its volume is provisioned with its data. */
+        bool provided;
     } claim;
     struct {
-        enum dc_phase
-            phase; /* NONE: there is no Population yet, and no problem with the image */
+        /* DC_PHASE_NONE if there is no Population yet and no probe error. */
+        enum dc_phase phase;
         const char *reason, *message, *progress, *last_error;
         int64_t attempt;
-        /* Of the problem that it reports. */
-        const char *cause; /* the message, without advice about a claim and its Import */
+        /* Details of the Population's error. */
+        const char *cause; /* The error message, without advice about PVCs and Imports. */
         enum dc_remedy remedy;
-        int http_status; /* 0: none */
+        int http_status; /* 0 if there is none. */
         bool checksum_differs;
     } population;
-    int64_t retries;    /* that the controller of DataVolumes has asked for */
-    uint64_t failed_ms; /* since when the Population is Failed */
+    int64_t retries;    /* Retries that the DataVolume controller has requested. */
+    uint64_t failed_ms; /* How long the Population has been Failed. */
     struct {
         enum dc_dv_refusal kind;
         const char *message;
@@ -114,47 +123,50 @@ struct dc_dv_observed {
 };
 
 enum dc_dv_action {
-    DC_DV_REST,  /* what it waits for is reported, and up to a person or another controller */
-    DC_DV_PAUSE, /* before the next retry */
+    DC_DV_REST,  /* Nothing to do until a user or another controller acts. */
+    DC_DV_PAUSE, /* Back off before the next retry. */
     DC_DV_CREATE_SOURCE,
     DC_DV_CREATE_CLAIM,
     DC_DV_ADD_FINALIZER,
     DC_DV_ADOPT_CLAIM,
     DC_DV_UNMARK_CLAIM,
     DC_DV_DELETE_SOURCE,
-    DC_DV_ANNOTATE, /* the DataVolume */
-    DC_DV_LABEL,    /* the same */
-    DC_DV_RETRY,    /* the source may have been mended */
+    DC_DV_ANNOTATE, /* Add missing annotations to the DataVolume. */
+    DC_DV_LABEL,    /* Add missing labels to the DataVolume. */
+    DC_DV_RETRY,    /* Retry the import, since the source may have been fixed. */
 };
 
-#define DC_DV_TEXT_SIZE 768 /* of a Population's message, and what failure.h puts around it */
+/* Fits a Population's message plus the prefix and advice from failure.h. */
+#define DC_DV_TEXT_SIZE 768
 
-#define DC_DV_WITHOUT_SOURCE "CloneWithoutSource" /* reason of conditions and Events */
+/* Reason of conditions and Events when a clone's source is missing. */
+#define DC_DV_WITHOUT_SOURCE "CloneWithoutSource"
 
 struct dc_dv_condition {
     bool is;
-    const char *reason; /* borrowed from what was observed, or static */
+    const char *reason; /* Static, or borrowed from the observation. */
     char message[DC_DV_TEXT_SIZE];
 };
 
 struct dc_dv_plan {
     enum dc_dv_action action;
-    uint64_t wait_ms; /* of PAUSE */
+    uint64_t wait_ms; /* The delay for DC_DV_PAUSE. */
     enum dc_dv_step step;
     const char *progress;
     int64_t restarts;
     struct dc_dv_condition bound, running, ready;
-    /* For an Event, when it is not the one that was sent last. NULL: nothing to say. */
+    /* Reason of an Event to record if it differs from the last one, or NULL. */
     const char *event;
-    const char *cdi_events[2]; /* reasons under which clients of CDI look for the same; NULL */
+    /* Further reasons under which CDI's clients expect the same Event, or NULL. */
+    const char *cdi_events[2];
     bool warning;
-    const char *event_message; /* in one of the conditions */
+    const char *event_message; /* Points to the message of one of the conditions. */
 };
 
-/* *ret borrows from o. Any thread. */
+/* Compute the plan. *ret borrows from `o`. Thread-safe. */
 void dc_dv_plan_next(const struct dc_dv_observed *o, struct dc_dv_plan *ret);
 
-const char *dc_dv_phase(enum dc_dv_source source,
-                        enum dc_dv_step step); /* "ImportInProgress" */
-/* PENDING for what is no phase of ours. */
+/* Return CDI's name for the phase, such as "ImportInProgress". */
+const char *dc_dv_phase(enum dc_dv_source source, enum dc_dv_step step);
+/* Convert a phase to its stage. Returns DC_DV_PENDING for an unknown phase. */
 enum dc_dv_step dc_dv_step_of(const char *phase);

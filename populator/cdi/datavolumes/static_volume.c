@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* datavolumes/static_volume.c - see static_volume.h. */
+/*
+ * datavolumes/static_volume.c - finds the PV that is reserved for a DataVolume, and builds its
+ * PVC.
+ */
 #include "datavolumes/static_volume.h"
 
 #include <string.h>
@@ -10,7 +13,7 @@
 
 #define NOTE_CHECK DC_DV_PREFIX "storage.checkStaticVolume"
 
-/* A claimRef with a UID is that of a claim which has or had the volume. */
+/* Index the PVs that are reserved but were never bound, whose claimRef has no UID. */
 static void add_reserved_key(const json_t *volume, struct dc_keys *ret)
 {
     const json_t *ref = dc_json_at(volume, "spec.claimRef");
@@ -27,7 +30,9 @@ static const json_t *find_wishes(const json_t *dv)
     return pvc ? pvc : dc_json_at(dv, "spec.storage");
 }
 
-/* What spec.storage leaves open, the volume decides. */
+/*
+ * Whether the PV has the required volume mode. If spec.storage requires none, either will do.
+ */
 static bool has_mode(const json_t *dv, const json_t *volume)
 {
     const char *mode = dc_json_text_or_empty(find_wishes(dv), "volumeMode");

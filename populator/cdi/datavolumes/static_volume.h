@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * datavolumes/static_volume.h - a volume that has the data of a DataVolume already, as after the failover of replicated
- * storage. Whoever made it has reserved it for the claim, and the DataVolume asks for it by the annotation
- * checkStaticVolume. Its claim names no source, so nothing is written. Source: CDI, pkg/controller/datavolume, handleStaticVolume.
+ * datavolumes/static_volume.h - binds a DataVolume to a PV that already has its data, as after
+ * a failover of replicated storage.
+ *
+ * The PV is reserved for the PVC through claimRef, and the DataVolume has the annotation
+ * checkStaticVolume. The PVC gets no data source, so nothing is written. Source:
+ * handleStaticVolume in CDI's pkg/controller/datavolume.
  */
 #pragma once
 #include "runtime/frame/view.h"
 
-/* NULL: the DataVolume does not ask, or no reserved volume has what its spec names. */
+/*
+ * Return a reserved PV that satisfies the DataVolume's spec, or NULL if there is none or
+ * checkStaticVolume is not set.
+ */
 const json_t *dc_dv_find_static_volume(struct dc_view *v, const json_t *dv);
-/* NULL: out of memory. */
+/* Build a PVC that binds to the static PV, or return NULL if out of memory. */
 json_t *dc_dv_static_claim_make(const json_t *dv, const json_t *volume);

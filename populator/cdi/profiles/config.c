@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* profiles/config.c - what the objects CDI and CDIConfig say. */
+/* profiles/config.c - computes the contents of the CDI and CDIConfig objects. */
 #include "profiles/profiles.h"
 
 #include <string.h>
@@ -9,12 +9,15 @@
 #include "runtime/ignored.h"
 #include "runtime/names.h"
 
-/* That of Decant, as in plan/plan_size.c. */
+/* Decant's default file system overhead, as in plan/plan_size.c. */
 #define DEFAULT_OVERHEAD "0.06"
 
 /* --- CDIConfig --- */
 
-/* "0.055" is 55; the CRD has checked the form. */
+/*
+ * Parse a fraction into thousandths, so that "0.055" gives 55. The CRD has validated the
+ * format.
+ */
 static unsigned parse_overhead(const char *text)
 {
     unsigned n = text[0] == '1' ? 1000 : 0, worth = 100;
@@ -37,7 +40,7 @@ unsigned dc_cdi_overhead(const json_t *config, const char *class_name)
     return parse_overhead(of_class ? of_class : global ? global : DEFAULT_OVERHEAD);
 }
 
-/* For all classes, as clients look there first. */
+/* List the overhead for every StorageClass, because clients check the per-class value first. */
 static json_t *make_overhead(const json_t *spec, const json_t *classes)
 {
     const json_t *given = dc_json_at(spec, "filesystemOverhead.storageClass");
@@ -58,8 +61,8 @@ static json_t *make_overhead(const json_t *spec, const json_t *classes)
 }
 
 /*
- * Clients put https:// in front of it, as CDI has the host of a Route or Ingress here. Virtctl does so only where it finds
- * no colon, so that a port needs the whole URL.
+ * Strip https://, which clients prepend because CDI publishes only the host of a Route or
+ * Ingress. Keep it if the URL has a port, since virtctl prepends it only if there is no colon.
  */
 static const char *shorten_url(const char *url)
 {
@@ -70,7 +73,10 @@ static const char *shorten_url(const char *url)
                                                                                   : url;
 }
 
-/* The controllers of claims and DataVolumes read these in the status. False: out of memory. */
+/*
+ * Copy the settings that the PVC and DataVolume controllers read from the CDIConfig's status.
+ * Returns false if out of memory.
+ */
 static bool copy_settings(json_t *status, const json_t *cdi)
 {
     static const struct {
@@ -143,7 +149,10 @@ static void list_ignored_gates(const json_t *cdi, struct dc_ignored *ret)
     }
 }
 
-/* Fields: containerized-data-importer-api, CDISpec and CDIConfigSpec. */
+/*
+ * List the settings that Decant ignores. The fields are from CDISpec and CDIConfigSpec in
+ * containerized-data-importer-api.
+ */
 static void list_ignored(const json_t *cdi, struct dc_ignored *ret)
 {
     static const struct {
@@ -180,7 +189,9 @@ static void list_ignored(const json_t *cdi, struct dc_ignored *ret)
     dc_ignored_add_unknown(ret, cdi, "spec.config.podResourceRequirements", "limits requests");
 }
 
-/* Operators wait for these three conditions (openshift/custom-resource-status, conditions/v1). */
+/*
+ * Operators wait for these three conditions (openshift/custom-resource-status, conditions/v1).
+ */
 json_t *dc_cdi_status_make(const json_t *cdi, bool counts, const char *now)
 {
     const json_t *before = dc_json_at(cdi, "status.conditions");

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * profiles/controller.c - keeps a StorageProfile for each storage class, and CDIConfig and CDI for the cluster.
+ * profiles/controller.c - maintains a StorageProfile for each StorageClass, and the cluster's
+ * CDIConfig and CDI objects.
  *
- *     each storage class: create its StorageProfile -> make the class its owner -> write its status
- *     the cluster:        write the CDIConfig -> create a CDI object, where there is none -> write its status
+ * For each StorageClass, it creates the profile, sets the StorageClass as its owner, and writes
+ * its status. For the cluster, it writes the CDIConfig, creates a CDI object if there is none,
+ * and writes that object's status.
  */
 #include "base/num.h"
 #include "profiles/profiles.h"
@@ -12,7 +14,10 @@
 #include "runtime/process/runtime.h"
 #include "runtime/storage/drivers.h"
 
-/* Takes status. Whole: a merge would keep what is not there any more. */
+/*
+ * Replace the object's status, taking ownership of `status`. A merge patch would keep obsolete
+ * fields.
+ */
 static void write_status(const struct dc_view *v, struct dc_outcome *out,
                          enum dc_kube_kind kind, const json_t *object, json_t *status)
 {
@@ -26,9 +31,12 @@ static void write_status(const struct dc_view *v, struct dc_outcome *out,
         dc_add_request(out, &request, dc_kube_patch_whole_status(object, wanted));
 }
 
-/* --- A storage class --- */
+/* --- StorageProfiles --- */
 
-/* The class as an owner, beside others; and once the smallest volume, which people may change. */
+/*
+ * Add the StorageClass to the profile's owners. Set the minimum volume size only if it is
+ * missing, since users may change it.
+ */
 static json_t *make_profile_metadata(const json_t *class, const json_t *profile)
 {
     const struct dc_profile_defaults *driver;
@@ -63,7 +71,10 @@ static const char *find_snapshot_class(struct dc_view *v, const json_t *class,
     return dc_name(best);
 }
 
-/* Keeps the current one for as long as it exists. Returns NULL if none creates images. */
+/*
+ * Choose the VolumeSnapshotClass for golden images. Keeps the current one while it exists.
+ * Returns NULL if none creates snapshots of the type "images".
+ */
 static const char *choose_image_snapshot_class(struct dc_view *v, const json_t *class,
                                                const char *current)
 {
@@ -101,7 +112,7 @@ static bool annotate_for_disk_images(struct dc_view *v, const json_t *class,
     return true;
 }
 
-/* Its profile goes with the class. */
+/* The garbage collector deletes a StorageProfile with its StorageClass. */
 static void reconcile_class(struct dc_view *v, const json_t *class, void *state,
                             struct dc_outcome *out)
 {
@@ -126,7 +137,7 @@ static void reconcile_class(struct dc_view *v, const json_t *class, void *state,
                                    find_snapshot_class(v, class, profile), v->now));
 }
 
-/* --- The cluster --- */
+/* --- CDIConfig and CDI --- */
 
 static json_t *list_names(const json_t *objects)
 {
@@ -138,7 +149,7 @@ static json_t *list_names(const json_t *objects)
     return names;
 }
 
-/* False: it says what it should. */
+/* Create or update the CDIConfig. Returns false if it is already up to date. */
 static bool write_config(struct dc_view *v, const json_t *cdi, struct dc_outcome *out)
 {
     const json_t *config = dc_view_get(v, DC_KUBE_CDICONFIG, NULL, DC_CDI_CONFIG_NAME);
@@ -176,8 +187,8 @@ static void delete_spare(struct dc_outcome *out, const json_t *cdi)
 }
 
 /*
- * A CDI object without a CDIConfig keeps KubeVirt from updating virtual machines (pkg/virt-controller/watch/vmi/storage.go,
- * getFilesystemOverhead), so the CDIConfig comes first.
+ * Write the CDIConfig first, because a CDI object without one keeps KubeVirt from updating VMs
+ * (getFilesystemOverhead in pkg/virt-controller/watch/vmi/storage.go).
  */
 static void reconcile_cluster(struct dc_view *v, const json_t *none, void *state,
                               struct dc_outcome *out)
@@ -207,7 +218,7 @@ static void reconcile_cluster(struct dc_view *v, const json_t *none, void *state
     }
 }
 
-/* --- The table --- */
+/* --- The controller's definition --- */
 
 static const struct dc_reconciler cluster = {.single = true, .reconcile = reconcile_cluster};
 static const struct dc_reconciler classes = {.kind = DC_KUBE_STORAGECLASS,

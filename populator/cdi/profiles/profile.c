@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* profiles/profile.c - what the StorageProfile of a storage class says. */
+/* profiles/profile.c - computes the StorageProfile of a StorageClass. */
 #include "profiles/profiles.h"
 
 #include <string.h>
@@ -20,7 +20,10 @@ static const char *access_mode(char letter)
     return letter == 'X' ? "ReadWriteMany" : letter == 'R' ? "ReadOnlyMany" : "ReadWriteOnce";
 }
 
-/* Leaves out what the traits rule out. pairs is as in struct dc_profile_defaults. */
+/*
+ * Build claimPropertySets from pairs of letters, as in struct dc_profile_defaults. Omits modes
+ * that the storage does not support.
+ */
 static json_t *make_sets(const char *pairs, const struct dc_storage_traits *traits)
 {
     dc_autojson json_t *sets = json_array();
@@ -51,7 +54,10 @@ json_t *dc_profile_sets(const json_t *class, const json_t *profile)
     if (json_array_size(sets) > 0 ||
         !dc_parse_access_modes(dc_json_annotation(class, DC_NOTE_ACCESS_MODES)))
         return dc_steal(sets);
-    /* No default is left, so the declared modes are offered. */
+    /*
+     * None of the driver's defaults applies, so offer the modes from the StorageClass's
+     * annotation.
+     */
     return make_sets(driver && driver->modes[1] == 'b' ? "ObXbRb" : "OfXfRf", &traits);
 }
 
@@ -154,7 +160,10 @@ static json_t *make_condition(const json_t *class, const json_t *profile, const 
                              now);
 }
 
-/* Without a snapshot class, snapshots cannot be had; what people ask for is shown as they wrote it. */
+/*
+ * Choose the clone strategy to report. An explicit setting is shown unchanged; a default of
+ * "snapshot" becomes "copy" without a VolumeSnapshotClass.
+ */
 static const char *choose_strategy(const json_t *class, const json_t *profile, bool snapshots)
 {
     const char *strategy = dc_profile_strategy(class, profile);

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * profiles/profiles.h - StorageProfile, CDIConfig and CDI: their controller, and what they say as pure functions.
+ * profiles/profiles.h - the controller of StorageProfile, CDIConfig and CDI, and pure functions
+ * that compute their contents.
  *
- * What people write in a profile's spec comes first, then what is known about the driver. Whoever creates claims asks these
- * functions and not the profile's status: so a class can be used before its profile is there.
+ * A profile's spec takes precedence over the driver's known defaults. Code that creates PVCs
+ * calls these functions instead of reading the profile's status, so a StorageClass works before
+ * its profile exists.
  *
- * People write the CDI object, whatever its name, and clients read the CDIConfig named "config", whose spec is a copy
- * of CDI.spec.config.
+ * Users edit the CDI object, which may have any name. Clients read the CDIConfig named
+ * "config", whose spec is a copy of the CDI object's spec.config.
  */
 #pragma once
 #include <stdbool.h>
@@ -15,59 +17,92 @@
 #include "base/text/json.h"
 #include "runtime/frame/controller.h"
 
-extern const struct dc_controller dc_profiles_controller; /* without settings */
+extern const struct dc_controller dc_profiles_controller; /* Takes no settings. */
 
 /* --- profile.c --- */
 
-#define DC_CDI_NOTE_LEAST "cdi.kubevirt.io/minimumSupportedPvcSize" /* on a StorageProfile */
+/* Annotation on a StorageProfile: the minimum PVC size. */
+#define DC_CDI_NOTE_LEAST "cdi.kubevirt.io/minimumSupportedPvcSize"
 
-/* On a StorageProfile, for the images of DataImportCrons: their VolumeSnapshotClass; "true": they are ReadWriteOnce. */
+/*
+ * StorageProfile annotations for the images of DataImportCrons: their VolumeSnapshotClass, and
+ * "true" to make them ReadWriteOnce.
+ */
 #define DC_CDI_NOTE_IMAGE_SNAPSHOT_CLASS "cdi.kubevirt.io/snapshotClassForDataImportCron"
 #define DC_CDI_NOTE_IMAGE_ONCE           "cdi.kubevirt.io/useReadWriteOnceForDataImportCron"
 
-/* class and profile may be NULL everywhere. */
+/* In all these functions, `class` and `profile` may be NULL. */
 
-/* [{"accessModes": [...], "volumeMode": "..."}], the preferred one first. NULL: out of memory. */
+/*
+ * Return the claimPropertySets in order of preference, as a new reference, or NULL if out of
+ * memory.
+ */
 json_t *dc_profile_sets(const json_t *class, const json_t *profile);
 /*
- * The first set with this volume mode and this access mode; NULL: any. NULL: there is none. Borrowed from sets.
+ * Return the first of `sets` with this volume mode and access mode, or NULL. A NULL mode
+ * matches any. The result is borrowed.
  */
 const json_t *dc_profile_choose(const json_t *sets, const char *volume_mode,
                                 const json_t *access_mode);
-/* "copy", "snapshot", "csi-clone"; NULL: nobody prefers one. Borrowed. */
+/*
+ * Return the preferred clone strategy ("copy", "snapshot" or "csi-clone"), or NULL if there is
+ * none. The string is borrowed.
+ */
 const char *dc_profile_strategy(const json_t *class, const json_t *profile);
-/* The same for a clone: the override of the CDIConfig, which may be NULL, comes first. */
+/*
+ * Like dc_profile_strategy(), but the override in the CDIConfig, which may be NULL, takes
+ * precedence.
+ */
 const char *dc_clone_strategy(const json_t *class, const json_t *profile, const json_t *config);
-/* The smallest volume of the class in bytes; 0: any. */
+/* Return the StorageClass's minimum volume size in bytes, or 0 if it has none. */
 uint64_t dc_profile_least_bytes(const json_t *class, const json_t *profile);
 
-/* snapshot_class: the name of the one that dc_profile_prefers() to all others; "": none. */
+/*
+ * Build a StorageProfile's status. `snapshot_class` is the name of the preferred
+ * VolumeSnapshotClass, or "".
+ */
 json_t *dc_profile_status_make(const json_t *class, const json_t *profile, const json_t *config,
                                const char *snapshot_class, const char *now);
-/* Whether a VolumeSnapshotClass is a better choice for the class than the one before, which may be NULL. */
+/*
+ * Whether `snapshot_class` suits the StorageClass better than `before`, the best so far, which
+ * may be NULL.
+ */
 bool dc_profile_prefers(const json_t *class, const json_t *profile,
                         const json_t *snapshot_class, const json_t *before);
 
 /* --- config.c --- */
 
 #define DC_CDI_CONFIG_NAME "config"
-#define DC_CDI_NAME        "cdi" /* of the CDI object that Decant creates where there is none */
+/* Name of the CDI object that Decant creates if there is none. */
+#define DC_CDI_NAME "cdi"
 
 /*
- * The release of CDI whose API is served. Forklift chooses by it how to name virtual machines, and takes 4.0 to
- * 4.20.15 for releases of OpenShift (pkg/controller/plan/adapter/vsphere/builder.go, canUseInstanceUUID).
+ * The CDI release whose API Decant serves. Forklift uses it to choose how to identify VMs, and
+ * treats 4.0 to 4.20.15 as OpenShift releases (canUseInstanceUUID in
+ * pkg/controller/plan/adapter/vsphere/builder.go).
  */
 #define DC_CDI_VERSION "v1.66.0"
 
-/* What a file system needs of its volume, in thousandths: from a CDIConfig, which may be NULL. */
+/*
+ * Return a StorageClass's file system overhead in thousandths, from the CDIConfig, which may be
+ * NULL.
+ */
 unsigned dc_cdi_overhead(const json_t *config, const char *class_name);
 
-/* {"spec", "status"} of the CDIConfig. classes: their names. upload_url: of decant-gateway; NULL: none. */
+/*
+ * Build the CDIConfig's {"spec", "status"}. `classes` is an array of StorageClass names, and
+ * `upload_url` is the gateway's URL or NULL.
+ */
 json_t *dc_cdi_config_make(const json_t *cdi, const json_t *classes, const char *upload_url);
 
-/* The status of a CDI object; only one counts. */
+/* Build a CDI object's status. `counts` is true for the single object that is in effect. */
 json_t *dc_cdi_status_make(const json_t *cdi, bool counts, const char *now);
-/* The one that Decant has created, and nobody has written to. */
+/*
+ * Whether this is the placeholder CDI object that Decant created, and its spec is still empty.
+ */
 bool dc_cdi_is_spare(const json_t *cdi);
-/* Whether cdi counts rather than the one before, which may be NULL: spare ones do last, the oldest first. */
+/*
+ * Whether `cdi` takes precedence over `before`, which may be NULL. Decant's placeholder ranks
+ * last, and otherwise the oldest wins.
+ */
 bool dc_cdi_prefers(const json_t *cdi, const json_t *before);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* spec/spec.c - from the spec of a DataVolume to an Import and a storage class. Field names: deploy/cdi/datavolumes.yaml. */
+/*
+ * spec/spec.c - derives an Import and a StorageClass from a DataVolume's spec, as defined in
+ * deploy/cdi/datavolumes.yaml.
+ */
 #include "spec/spec.h"
 
 #include <string.h>
@@ -8,7 +11,10 @@
 
 /* --- The import --- */
 
-/* A copy of the member without empty texts, which an Import refuses and Go writes for fields that are not set. */
+/*
+ * Copy a field of spec.source without its empty strings, which Go clients write for unset
+ * fields and an Import rejects.
+ */
 static json_t *copy_member(const json_t *source, const char *name)
 {
     json_t *copy = json_deep_copy(json_object_get(source, name)), *value;
@@ -63,7 +69,7 @@ json_t *dc_dv_import_spec_make(const json_t *dv)
     return spec;
 }
 
-/* --- The storage class --- */
+/* --- The StorageClass --- */
 
 static const json_t *get_from_view(void *view, enum dc_kube_kind kind, const char *name)
 {

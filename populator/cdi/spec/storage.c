@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* spec/storage.c - from spec.storage of a DataVolume to the class, the modes and the size of a claim. */
+/*
+ * spec/storage.c - derives a PVC's StorageClass, modes and size from a DataVolume's
+ * spec.storage.
+ */
 #include "spec/spec.h"
 
 #include <string.h>
@@ -9,7 +12,7 @@
 #include "profiles/profiles.h"
 #include "runtime/storage/storage_class.h"
 
-/* --- The class --- */
+/* --- The StorageClass --- */
 
 #define NOTE_DEFAULT_VIRT_CLASS "storageclass.kubevirt.io/is-default-virt-class"
 
@@ -59,7 +62,10 @@ static bool parse_size(const json_t *size, uint64_t *ret)
     return json_is_string(size) && dc_parse_quantity(json_string_value(size), ret);
 }
 
-/* In a file system Decant itself leaves as much free as dc_claim_needed_bytes() says, or refuses the claim. */
+/*
+ * Add the file system overhead to a disk size. Never go below dc_claim_needed_bytes(), or
+ * Decant would reject the PVC.
+ */
 static uint64_t add_overhead(const struct dc_dv_defaults *d, uint64_t bytes, bool block)
 {
     uint64_t least = !block && strcmp(dc_class_fs_type(d->storage.class), "xfs") == 0
@@ -67,7 +73,10 @@ static uint64_t add_overhead(const struct dc_dv_defaults *d, uint64_t bytes, boo
                          : dc_claim_needed_bytes(bytes, block);
     uint64_t wanted;
 
-    /* CDI and KubeVirt add the share to the disk (pkg/storage/types, GetSizeIncludingFSOverhead). */
+    /*
+     * CDI and KubeVirt multiply the disk size by 1 + overhead (GetSizeIncludingFSOverhead in
+     * pkg/storage/types).
+     */
     if (block ||
         !dc_mul(dc_claim_needed_bytes(bytes, true), 1000 + d->storage.overhead, &wanted))
         return least;
@@ -75,7 +84,10 @@ static uint64_t add_overhead(const struct dc_dv_defaults *d, uint64_t bytes, boo
     return wanted > least ? wanted : least;
 }
 
-/* Of spec.storage it is the size of the disk: a file system needs more. */
+/*
+ * Return the PVC's storage request. spec.storage gives the size of the disk, so a Filesystem
+ * PVC needs more.
+ */
 static json_t *make_size(const json_t *dv, const struct dc_dv_defaults *d, bool block)
 {
     uint64_t least = dc_profile_least_bytes(d->storage.class, d->storage.profile), given, bytes;
@@ -94,7 +106,10 @@ static json_t *make_size(const json_t *dv, const struct dc_dv_defaults *d, bool 
     return bytes <= INT64_MAX ? json_integer((json_int_t)bytes) : NULL;
 }
 
-/* The overhead is not the guest's, whether it was added to the size or is a part of that of spec.pvc. */
+/*
+ * The guest's disk excludes the overhead, which is added to the size in spec.storage but
+ * included in that of spec.pvc.
+ */
 uint64_t dc_dv_disk_bytes(const json_t *dv, const struct dc_dv_defaults *d)
 {
     uint64_t given;
@@ -118,7 +133,10 @@ bool dc_dv_preallocates(const json_t *dv, const struct dc_dv_defaults *d)
            !dc_json_text_is(dv, "spec.contentType", "archive");
 }
 
-/* What is cloned may be no disk, so it keeps its mode unless the profile offers only the other. NULL: it does not. */
+/*
+ * Return the clone source's volume mode, or NULL if it is unknown or the profile does not offer
+ * it. Keeping the mode is safest, since the source may not be a disk.
+ */
 static const char *find_cloned_mode(const struct dc_dv_defaults *d)
 {
     const char *mode = d->files ? "Filesystem" : d->block ? "Block" : NULL;
@@ -127,7 +145,7 @@ static const char *find_cloned_mode(const struct dc_dv_defaults *d)
     return json_array_size(sets) == 0 || dc_profile_choose(sets, mode, NULL) ? mode : NULL;
 }
 
-/* NULL: whichever the storage class prefers. */
+/* Return the required volume mode, or NULL to use the StorageProfile's preference. */
 static const char *choose_mode(const json_t *dv, const struct dc_dv_defaults *d)
 {
     const char *given = dc_json_text_or_empty(dv, "spec.storage.volumeMode");
@@ -144,7 +162,8 @@ bool dc_dv_lacks_class(const json_t *dv, const struct dc_dv_defaults *d)
     const json_t *storage = dc_json_at(dv, "spec.storage");
     const char *class_name = dc_json_str(storage, "storageClassName");
 
-    if (!storage || d->storage.class || (class_name && !class_name[0])) /* "": none is wanted */
+    /* An empty name explicitly requests no StorageClass. */
+    if (!storage || d->storage.class || (class_name && !class_name[0]))
         return false;
     return !choose_mode(dv, d) || json_array_size(json_object_get(storage, "accessModes")) == 0;
 }

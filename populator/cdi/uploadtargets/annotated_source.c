@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * uploadtargets/annotated_source.c - what a claim imports or clones that says so by annotations of CDI, and names no source.
+ * uploadtargets/annotated_source.c - builds the Import or Clone for a PVC that specifies its
+ * source with CDI's annotations.
  *
- * Annotations: CDI, doc/annotations.md, pkg/controller/common/util.go. Field names: deploy/crds.
+ * The annotations are defined in CDI's doc/annotations.md and pkg/controller/common/util.go,
+ * and our fields in deploy/crds.
  */
 #include <string.h>
 #include <strings.h>
@@ -11,7 +13,10 @@
 #include "runtime/names.h"
 #include "uploadtargets/uploadtargets.h"
 
-/* NULL: it is not there, or empty, as tools write what is not set. */
+/*
+ * Return an annotation, or NULL if it is missing or empty. Tools write empty strings for unset
+ * values.
+ */
 static const char *note(const json_t *claim, const char *key)
 {
     const char *value = dc_json_annotation(claim, key);
@@ -19,7 +24,9 @@ static const char *note(const json_t *claim, const char *key)
     return value && value[0] ? value : NULL;
 }
 
-/* CDI takes what it does not know for http. */
+/*
+ * Return the Import field for the annotated source type. As in CDI, an unknown type means http.
+ */
 static const char *choose_member(const json_t *claim)
 {
     static const char *const members[] = {"s3", "gcs", "registry"};
@@ -33,7 +40,10 @@ static const char *choose_member(const json_t *claim)
     return "http";
 }
 
-/* Each header has an annotation of its own, which begins with key. NULL: there is none. */
+/*
+ * Return the values of all annotations that start with `key`, one for each HTTP header, or NULL
+ * if there are none.
+ */
 static json_t *list_notes(const json_t *claim, const char *key)
 {
     json_t *list = json_array(), *value;
@@ -84,7 +94,7 @@ json_t *dc_ut_import_spec_make(const json_t *claim)
                      "preallocation", dc_ut_preallocation(claim));
 }
 
-/* "namespace/name" */
+/* The annotation has the form "namespace/name". */
 json_t *dc_ut_clone_spec_make(const json_t *claim)
 {
     const char *source = dc_json_annotation(claim, DC_NOTE_CDI_CLONE);

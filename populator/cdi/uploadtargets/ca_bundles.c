@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * uploadtargets/ca_bundles.c - whom the API server trusts when it calls the gateway.
+ * uploadtargets/ca_bundles.c - injects the CA with which the API server verifies the gateway.
  *
- * The APIService and the webhooks of deploy/cdi/virtctl come without a caBundle. They get the authority that signs
- * decant-upload-tls, and its successors. Whoever brings that Secret brings the caBundle, too: it is not touched then.
+ * The APIService and webhooks in deploy/cdi/virtctl are installed without a caBundle. They get
+ * the CAs of decant-upload-tls, also after a rotation. An administrator who supplies that
+ * Secret must set the caBundle too.
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * uploadtargets/controller.c - what clients of CDI wait for, on a claim that takes an upload, or names in annotations what is
- * imported or cloned. Annotations: CDI, pkg/controller/common/util.go.
+ * uploadtargets/controller.c - serves PVCs that request an upload, import or clone through
+ * CDI's annotations (pkg/controller/common/util.go in CDI).
  *
- *     no source of the claim's own -> create it -> the agent waits for data -> pod.ready is true, pod.phase is Running
- *         -> the claim is bound -> pod.phase is Succeeded; Failed if that volume was not filled
- *
- * There is no pod: CDI has one for each claim, and its clients look for the pod's state in these annotations.
+ * The controller creates the PVC's source if it is missing. CDI runs a pod for each PVC, and
+ * its clients read that pod's state from annotations, so Decant emulates them. pod.ready is
+ * "true" and pod.phase is Running while an agent waits for data. Once the PVC is bound,
+ * pod.phase is Succeeded, or Failed if the volume was not populated.
  */
 #include <string.h>
 
@@ -29,7 +29,10 @@ static bool is_target(const struct dc_runtime_config *config, const json_t *clai
            is_labelled(claim, DC_LABEL_ANNOTATED) || dc_is_translated(claim);
 }
 
-/* The Upload, Import or Clone that the claim names, and its kind; NULL: it is none that is created in this folder. */
+/*
+ * Return the name and kind of the PVC's Upload, Import or Clone, or NULL if these controllers
+ * do not handle its source.
+ */
 static const char *name_source(const json_t *claim, enum dc_kube_kind *kind)
 {
     const char *name = dc_claim_source_name(claim), *named = dc_claim_source_kind(claim);
@@ -45,7 +48,7 @@ static const char *name_source(const json_t *claim, enum dc_kube_kind *kind)
                : NULL;
 }
 
-/* It has created the source before the claim. */
+/* Whether a DataVolume owns the PVC, and so has already created its source. */
 static bool is_of_datavolume(const json_t *claim)
 {
     return dc_find_owner(claim, "DataVolume");
@@ -79,7 +82,10 @@ json_t *dc_ut_source_make(const json_t *claim, enum dc_kube_kind kind, const cha
                                    dc_name(claim), "uid", dc_uid(claim), "spec", spec));
 }
 
-/* For a merge patch: the value if it holds. If not, one that was copied from another claim is removed. */
+/*
+ * Return an annotation's value for a merge patch if `holds` is true. Otherwise remove any value
+ * that was copied from another PVC.
+ */
 static json_t *note_if(bool holds, const json_t *claim, const char *key, const char *value)
 {
     if (holds)
@@ -87,7 +93,10 @@ static json_t *note_if(bool holds, const json_t *claim, const char *key, const c
     return dc_json_annotation(claim, key) ? json_null() : NULL;
 }
 
-/* Writing what nobody waits for would only get in the way of kube-controller-manager, which writes the claim, too. */
+/*
+ * Update the annotations that CDI's clients wait for. Skip the initial Pending, since that
+ * write would only conflict with kube-controller-manager.
+ */
 static void annotate_claim(struct dc_outcome *out, const json_t *claim, const char *ready,
                            const char *phase)
 {
@@ -118,11 +127,14 @@ static void reconcile_claim(struct dc_view *v, const json_t *claim, void *state,
     const json_t *source = dc_view_get(v, kind, dc_namespace(claim), name);
     const enum dc_claim_data data = dc_claim_data_see(v, claim);
     const bool bound = dc_json_text_is(claim, "status.phase", "Bound");
-    const bool ready = !bound && dc_json_has_condition(source, "Ready"); /* only an Upload is */
+    /* Only an Upload has a Ready condition. */
+    const bool ready = !bound && dc_json_has_condition(source, "Ready");
 
     (void)state;
     out->finished = bound;
-    /* What the API server refuses is in the annotations: whoever wrote them looks at the claim. */
+    /*
+     * A rejected source was built from the PVC's annotations, so report the error on the PVC.
+     */
     if (v->n_answers > 0 && dc_is_refusal(v, v->answers))
         dc_add_event(out, DC_KUBE_WARNING, "InvalidSource", "%s", v->answers[0].err.msg);
     if (!name || dc_json_is_deleting(claim) || (bound && data == DC_DATA_AWAITED))

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * uploadtargets/volume_sources.c - claims that name a VolumeImportSource, VolumeUploadSource or VolumeCloneSource.
+ * uploadtargets/volume_sources.c - serves PVCs that reference a VolumeImportSource,
+ * VolumeUploadSource or VolumeCloneSource.
  *
- *     the claim waits -> create the Import, Upload or Clone "claim-UID" -> note its name on the claim
- *         -> the controller of claims fills it as one of its own: see dc_is_translated()
+ * It creates an equivalent Import, Upload or Clone named "claim-UID", and records that name in
+ * an annotation. The PVC controller then populates the PVC as usual; see dc_is_translated().
  *
- * It is a controller of its own because installations of earlier versions lack these kinds. Field names:
- * deploy/cdi/volumesources.yaml, deploy/crds.
+ * This is a separate controller because older installations lack these CRDs. The fields are
+ * defined in deploy/cdi/volumesources.yaml and deploy/crds.
  */
 #include <stdio.h>
 #include <string.h>
@@ -16,7 +17,7 @@
 #include "spec/spec.h"
 #include "uploadtargets/uploadtargets.h"
 
-/* On our source: the UID of the object that it is the translation of. */
+/* Annotation on the generated source: the UID of the CDI object that it was translated from. */
 #define NOTE_ORIGINAL DC_PREFIX "translated-from"
 
 static json_t *make_upload_spec(const json_t *original)
@@ -54,7 +55,10 @@ static const struct translation *find_translation(const json_t *claim)
     return NULL;
 }
 
-/* One that has a volume was filled by CDI, or restored. */
+/*
+ * Select unbound PVCs with a CDI source. A bound one is already populated, for example by CDI
+ * or a restore.
+ */
 static bool is_waiting(const struct dc_runtime_config *config, const json_t *claim)
 {
     (void)config;
@@ -95,7 +99,8 @@ static void reconcile_claim(struct dc_view *v, const json_t *claim, void *state,
     else if (!source)
         create_source(claim, t, original, name, out);
     else if (original && noted && strcmp(noted, dc_uid(original)) != 0)
-        dc_delete(out, t->to, source); /* Holds no data: an outdated translation. */
+        /* Holds no data: a source translated from a CDI object that has been replaced. */
+        dc_delete(out, t->to, source);
     else if (!dc_is_translated(claim))
         dc_merge(out, DC_KUBE_PVC, claim,
                  json_pack("{s{s{ss sO*}}}", "metadata", "annotations", DC_NOTE_TRANSLATED,
@@ -114,7 +119,10 @@ static const struct dc_watch watches[] = {
     {.kind = DC_KUBE_CLONESOURCE},  {.kind = DC_KUBE_IMPORT},
     {.kind = DC_KUBE_UPLOAD},       {.kind = DC_KUBE_CLONE},
 };
-/* With DataVolume, since a CDI that is older than these kinds leaves them to whoever applies ours. */
+/*
+ * Require the DataVolume CRD too. A CDI release that predates the other kinds does not own
+ * their CRDs, and would go unnoticed.
+ */
 static const enum dc_kube_kind kinds[] = {DC_KUBE_DATAVOLUME, DC_KUBE_IMPORTSOURCE,
                                           DC_KUBE_UPLOADSOURCE, DC_KUBE_CLONESOURCE};
 
