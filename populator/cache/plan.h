@@ -34,7 +34,7 @@ struct dc_cache_item {
     bool admitted, filled, going;
     bool busy;     /* A PVC is being populated from this one. */
     bool unwanted; /* No Import or Clone has this source, or Decant is being uninstalled. */
-    bool lost;     /* The volume or its data is gone (DC_CONTENT_GONE). */
+    bool lost;     /* The volume is lost, damaged, modified, or bound to another PVC. */
     bool replaced; /* The Clone's source has been deleted or replaced, or is being written. */
     /* This spare may have been handed to a user, so the cache must not delete it. */
     bool maybe_used;

@@ -245,7 +245,7 @@ void cli_check_webhooks(const struct cli_observation *s, struct cli_findings *f)
                          is_disabled(s, DC_KUBE_DATAVOLUME);
     const bool has_hooks = cli_usable(
         hooks, "webhooks", "MutatingWebhookConfiguration " DC_UPLOAD_WEBHOOK, NULL, f);
-    /* CDI has an APIService of the same name. */
+    /* CDI has an APIService of the same name, so check that this one uses Decant's Service. */
     const bool has_api = api->answer == DC_KUBE_DONE &&
                          dc_json_text_is(api->body, "spec.service.name", "decant-upload-api");
     const size_t before = f->n;

@@ -20,7 +20,7 @@ static void check_gateway_callers(struct cli_session *session, struct cli_findin
                   &(struct dc_err){0});
     (void)cli_get(session, DC_KUBE_MUTATINGWEBHOOK, DC_UPLOAD_WEBHOOK, &webhooks,
                   &(struct dc_err){0});
-    /* CDI has an APIService of the same name. */
+    /* CDI has an APIService of the same name, so check that this one uses Decant's Service. */
     if (dc_json_text_is(api, "spec.service.name", "decant-upload-api"))
         cli_add_finding(f, CLI_WRONG, TOPIC, "kubectl delete apiservice " DC_UPLOAD_API_SERVICE,
                         "APIService " DC_UPLOAD_API_SERVICE " is left over. It keeps every "

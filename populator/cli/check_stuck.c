@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/check_stuck.c - finds what keeps failing although all pods are Ready. */
+/* cli/check_stuck.c - finds operations that keep failing although all pods are Ready. */
 #include "cli/check.h"
 
 #include "base/num.h"
@@ -10,7 +10,10 @@
 #include "kube/object.h"
 
 #define SHOWN_PER_KIND 10u
-/* The controller repeats the event AgentUnreachable more often than this. */
+/*
+ * Ignore older AgentUnreachable Events. The controller repeats them more often while the
+ * problem lasts.
+ */
 #define EVENT_FRESH_MS 300000
 /* Gateway failures shorter than this are tolerated, since an agent may be restarting. */
 #define GATEWAY_FAILING_S 60u

@@ -69,7 +69,7 @@ struct cli_target {
     char *part;
     int fd;
     uint64_t size; /* Bytes written so far. */
-    /* Set for standard output, which cannot be read back for verification. */
+    /* Running checksum for standard output, which cannot be read back. NULL for a file. */
     struct dc_digest *stream_digest;
 };
 

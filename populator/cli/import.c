@@ -14,7 +14,10 @@
 #include "copy/arguments.h"
 
 #define S3_PREFIX "s3+"
-/* The size of an archive's contents is unknown until it is extracted. These are estimates. */
+/*
+ * Estimated ratios of extracted size to archive size. The real size is unknown until
+ * extraction.
+ */
 #define TAR_GROWTH        2
 #define COMPRESSED_GROWTH 6
 /*

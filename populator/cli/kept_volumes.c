@@ -27,7 +27,7 @@ static json_t *describe_volume(const json_t *volume, enum dc_kept_reason reason)
                      command);
 }
 
-/* Returns a new array, or NULL if memory runs out. */
+/* Describe each kept PV. Returns a new array, or NULL if out of memory. */
 static json_t *describe_kept_volumes(const json_t *volumes, const char *volumes_ns)
 {
     dc_autojson json_t *items = json_array();

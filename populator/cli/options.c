@@ -350,7 +350,10 @@ enum copy_exit cli_run_command(size_t index, struct cli_settings *s)
 
     s->command = c->name;
     if (s->size > 0 && s->size < 4 * DC_KIB) {
-        /* Scripts may pass any size to upload, which ignores it for an existing PVC. */
+        /*
+         * Only warn for decant upload, which ignores --size for an existing PVC, so scripts may
+         * pass any value.
+         */
         const bool only_warns = c->run == cli_upload;
 
         fprintf(stderr,

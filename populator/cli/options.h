@@ -49,7 +49,7 @@ struct cli_settings {
     uint64_t keep; /* Number of backups that a schedule keeps, or 0 if not given. */
 };
 
-/* These enums follow the order of their options' choices. */
+/* The values of these enums must be in the same order as the choices in options.c. */
 enum cli_format {
     CLI_FORMAT_AUTO,
     CLI_FORMAT_RAW,

@@ -8,7 +8,7 @@ struct cli_protection_watch {
     struct dc_kube_watch *watch[CLI_PROTECTION_KINDS];
 };
 
-/* Kinds that are missing, or that the user may not list, are skipped. */
+/* Start the watches, skipping kinds that are not installed or that the user may not list. */
 int cli_protection_watch_start(struct cli_session *s, const char *ns,
                                struct dc_kube_watch_events events,
                                struct cli_protection_watch *ret, struct dc_err *err);

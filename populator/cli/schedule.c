@@ -146,7 +146,7 @@ static json_t *make_export_spec(const struct cli_settings *s, const char *name)
                      s->keep > 0 ? json_integer((json_int_t)s->keep) : NULL);
 }
 
-/* The stored object may have more fields, such as defaults. */
+/* Whether `stored` contains all fields of `wanted`. It may have more, such as defaults. */
 static bool contains_fields(const json_t *stored, json_t *wanted)
 {
     const char *key;
@@ -168,7 +168,10 @@ static json_t *find_changes(const struct schedule *c, struct cli_manifest m,
     json_object_foreach (json_object_get(m.object, "spec"), key, value)
         if (!contains_fields(json_object_get(json_object_get(stored, "spec"), key), value))
             (void)json_object_set(changes, key, value);
-    /* A default must not delete the snapshots of an existing schedule. */
+    /*
+     * Do not suggest our default snapshotsToKeep for an existing schedule, where it could
+     * delete snapshots.
+     */
     if (m.kind == DC_KUBE_WORKLOADSNAPSHOT && c->session.settings->url)
         (void)json_object_del(changes, "snapshotsToKeep");
     return changes;
@@ -270,7 +273,10 @@ static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc
             return CLI_FAILED;
         const json_t *stalled = cli_get_condition(object, "Stalled"),
                      *busy = cli_get_condition(object, "Reconciling");
-        /* The Secrets exist, so this reason means that one of them is not usable. */
+        /*
+         * The Secrets were checked earlier, so SecretNotFound means that one of them is
+         * unusable.
+         */
         if (!stalled && dc_json_text_is(busy, "reason", "SecretNotFound"))
             stalled = busy;
         if (stalled) {

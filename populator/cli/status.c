@@ -231,7 +231,10 @@ static int start_watches(struct follow *f, const char *selector, struct dc_err *
     const struct dc_kube_watch_events events = {
         .changed = on_changed, .synced = on_synced, .trouble = on_trouble, .arg = f};
 
-    /* Programs that read the JSON stream expect every object in it to describe a PVC. */
+    /*
+     * Watch snapshots and backups only for text output. Readers of the JSON stream expect only
+     * PVCs.
+     */
     if (!selector && f->output == CLI_OUTPUT_TEXT &&
         cli_protection_watch_start(f->session, f->place->ns, events, &f->protection, err) != 0)
         return -1;

@@ -45,7 +45,7 @@ bool cli_add_protection_item(json_t *items, enum dc_kube_kind kind, const json_t
     const struct dc_activity activity = dc_activity_of(object);
     const enum dc_state state = dc_state_at(&activity, dc_clock_wall_ms(), DC_STUCK_MS);
 
-    /* A schedule's row stands for its finished snapshots. */
+    /* Hide finished scheduled snapshots, since their schedule has its own row. */
     if (dc_json_label(object, DC_LABEL_SCHEDULE) && dc_json_bool(object, "status.readyToUse"))
         return true;
     return json_array_append_new(

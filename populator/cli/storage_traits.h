@@ -3,7 +3,10 @@
 #pragma once
 #include "cli/check.h"
 
-/* A new array of {"trait", "value", "source"}, or NULL if memory runs out. */
+/*
+ * Describe the StorageClass's capabilities as a new array of {"trait", "value", "source"}, or
+ * return NULL if out of memory.
+ */
 json_t *cli_describe_traits(const json_t *class);
 
 /*

@@ -389,7 +389,10 @@ static int prepare_objects(struct upload *u, struct dc_err *err)
         u->code = COPY_EXIT_USAGE;
         return -1;
     }
-    /* The user's checksum is that of the file, but the agent receives the tar around it. */
+    /*
+     * The user's checksum covers the plain file, so compute another for the tar archive that
+     * the agent receives.
+     */
     (void)snprintf(algorithm, sizeof algorithm, "%.*s", (int)strcspn(u->checksum, ":"),
                    u->checksum);
     if (u->awaited.content == CLI_CONTENT_FILES &&

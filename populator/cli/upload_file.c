@@ -94,7 +94,8 @@ static bool is_interrupted(void *arg, struct dc_err *err)
 }
 
 /*
- * Nothing shows that a directory or a stream is unchanged, so a later run must not resume it.
+ * Give a directory or stream a unique fingerprint. A later run must not resume it, since it
+ * cannot tell whether the data has changed.
  */
 static void set_unique_mark(struct cli_upload_file *i)
 {

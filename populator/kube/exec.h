@@ -22,13 +22,11 @@ struct dc_kube_exec_spec {
 };
 
 /*
- * Special exit codes that accompany an error. An error with exit code 0 means that the request
+ * These special exit codes accompany an error. An error with exit code 0 means that the request
  * was refused.
  */
-/* The command may have started, and may still be running. */
-#define DC_KUBE_EXEC_MAY_RUN (-1)
-/* The node could not start the command. Shells use this code too. */
-#define DC_KUBE_EXEC_CANNOT_RUN 126
+#define DC_KUBE_EXEC_MAY_RUN    (-1) /* The command may be running. */
+#define DC_KUBE_EXEC_CANNOT_RUN 126  /* The node could not start it; as in a shell. */
 
 /*
  * Called exactly once on the event loop's thread, unless cancelled. If `err` is DC_OK, the

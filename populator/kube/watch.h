@@ -63,7 +63,7 @@ struct dc_kube_watch_spec {
 
 /* Callbacks. They run on the event loop's thread, never inside dc_kube_watch_start(). */
 struct dc_kube_watch_events {
-    /* Optional. See struct dc_kube_cache_events. */
+    /* Optional. Called after each change to the cache; see struct dc_kube_cache_events. */
     void (*changed)(void *arg, enum dc_kube_change change, json_t *old, json_t *now);
     /*
      * Optional. Called when the first list has been cached and its objects have been reported.

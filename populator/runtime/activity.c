@@ -9,7 +9,9 @@
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
 
-/* A step that moves no data counts as failing after this long. */
+/*
+ * A step that copies no data, such as stopping a workload, counts as failing after this long.
+ */
 #define STEP_MS 1500000
 
 #define HAS(list, reason) dc_texts_have(list, DC_LEN(list), reason)
@@ -179,7 +181,7 @@ static struct dc_activity judge_datavolume(const json_t *object)
     return a;
 }
 
-/* The kind is recognised by the status, because the items of a list need not state it. */
+/* Recognise the kind by its conditions, because list items may lack the `kind` field. */
 struct dc_activity dc_activity_of(const json_t *object)
 {
     const json_t *populated = find_condition(object, "type", "Populated");

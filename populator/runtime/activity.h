@@ -31,7 +31,10 @@ struct dc_activity {
     const char *reason, *message; /* Borrowed from the object. */
 };
 
-/* The kinds that dc_activity_of() knows, apart from Populations, which stand for their PVCs. */
+/*
+ * The kinds that dc_activity_of() supports, besides Populations, which are reported as their
+ * PVCs.
+ */
 #define DC_ACTIVE_KINDS 7
 extern const enum dc_kube_kind dc_active_kinds[DC_ACTIVE_KINDS];
 

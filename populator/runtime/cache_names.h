@@ -33,8 +33,7 @@
 #define DC_LABEL_SPARE     DC_PREFIX "spare"
 
 /* Annotations on the cache's PVCs. Times are in milliseconds since the epoch. */
-/* When the source was seen to have the cached version. */
-#define DC_NOTE_CACHE_SEEN     DC_PREFIX "cache-seen"
+#define DC_NOTE_CACHE_SEEN     DC_PREFIX "cache-seen" /* When the source version was seen. */
 #define DC_NOTE_CACHE_ADMITTED DC_PREFIX "cache-admitted"
 /* When the PVC was last used, or was given a failure reason. */
 #define DC_NOTE_CACHE_USED    DC_PREFIX "cache-used"

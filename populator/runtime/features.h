@@ -12,5 +12,7 @@
 /* The label by which the manifests assign CRDs, roles and policies to a feature. */
 #define DC_LABEL_FEATURE DC_KUBE_GROUP "/feature"
 
-/* Returns the feature whose roles give access to this kind, or "" if the populator needs it. */
+/*
+ * Return the optional feature that this kind belongs to, or "" if the core populator needs it.
+ */
 const char *dc_get_feature(enum dc_kube_kind kind);

@@ -15,7 +15,8 @@
 #define DC_DATAVOLUME_FINALIZER   DC_PREFIX "claim-protection"
 
 /*
- * On our CRDs in the API groups of other projects. Unlike part-of, no installer overwrites it.
+ * Label on the CRDs that Decant installs in other projects' API groups. Unlike
+ * app.kubernetes.io/part-of, installers do not overwrite it.
  */
 #define DC_LABEL_SERVED_BY DC_PREFIX "served-by"
 /*
@@ -81,7 +82,7 @@
 #define DC_NOTE_MODE DC_PREFIX "mode"
 
 /*
- * Namespace of the proxy PVC that provisions the volume on its behalf; see
+ * On a temporary PVC: the namespace of the proxy PVC that provisions its volume. See
  * observe/proxy_claim.h.
  */
 #define DC_NOTE_MADE_IN DC_PREFIX "made-in"
@@ -93,8 +94,7 @@
 #define DC_LABEL_TEMPORARY DC_PREFIX "temporary"
 
 /* Annotations on the user's PVC. */
-/* Populate the PVC without waiting for a consumer. */
-#define DC_NOTE_IMMEDIATE DC_PREFIX "immediate"
+#define DC_NOTE_IMMEDIATE DC_PREFIX "immediate" /* Do not wait for a consumer. */
 /* CDI's equivalent of DC_NOTE_IMMEDIATE. */
 #define DC_NOTE_CDI_IMMEDIATE "cdi.kubevirt.io/storage.bind.immediate.requested"
 #define DC_NOTE_MANIFEST      "kubectl.kubernetes.io/last-applied-configuration"
@@ -115,8 +115,7 @@
  * Annotations on a temporary VolumeSnapshot and its VolumeSnapshotContent. DC_NOTE_ORIGIN is
  * also set on objects created from it for copying.
  */
-/* Space-separated UIDs of the users' PVCs that need the snapshot. */
-#define DC_NOTE_FOR    DC_PREFIX "for"
+#define DC_NOTE_FOR    DC_PREFIX "for"    /* UIDs of the PVCs that need it, space-separated. */
 #define DC_NOTE_ORIGIN DC_PREFIX "origin" /* UID of the source PVC or snapshot. */
 
 /* Annotation on a second PV for the same storage as a source's PV: the name of the original. */
@@ -137,14 +136,15 @@
 
 /* Annotation on a DataImportCron: the checksumFile to use when polling its source. */
 #define DC_NOTE_CHECKSUM_FILE DC_PREFIX "checksum-file"
-/* Annotation of a DataVolume: checksum of its Import, for sources that have no such field. */
+/*
+ * Annotation on a DataVolume: the checksum for its Import, where spec.source has no such field.
+ */
 #define DC_NOTE_CHECKSUM DC_PREFIX "checksum"
 
 /* Annotation on a populated PV: "namespace/name" of its Import, Clone or Upload. */
 #define DC_NOTE_POPULATED_FROM DC_PREFIX "populated-from"
 
 /* Names defined by Kubernetes. */
-/* Keeps a PVC while pods use it. */
 #define DC_PROTECTION_FINALIZER     "kubernetes.io/pvc-protection"
 #define DC_NOTE_PROVISIONER         "volume.kubernetes.io/storage-provisioner"
 #define DC_NOTE_SELECTED_NODE       "volume.kubernetes.io/selected-node"

@@ -158,7 +158,7 @@ static void add_action(struct dc_view *v, const struct dc_dv_observation *s,
                            dc_dv_labels_make(s->dv, s->claim, s->cloned)));
         break;
     case DC_DV_DELETE_SOURCE:
-        /* Holds no data: an Import, a Clone or an Upload. */
+        /* Holds no data: this deletes only the Import, Clone or Upload object. */
         dc_delete(out, dc_dv_source_kind(s->observed.source), s->source);
         break;
     }

@@ -153,7 +153,7 @@ static bool is_source_busy(const struct dc_dv_observed *o)
 {
     const char *reason = o->population.reason;
 
-    /* Just created. */
+    /* It exists by now. */
     return strcmp(reason, "CloneSourceInUse") == 0 ||
            (!o->origin_broken && !o->source_given && !o->missing &&
             (strcmp(reason, "CloneSourceNotFound") == 0 ||
@@ -192,8 +192,8 @@ static enum dc_dv_step mirror_population(const struct dc_dv_observed *o)
     switch (o->population.phase) {
     case DC_PHASE_NONE:
         /*
-         * Such a PVC may be waiting for the VM's pod, which KubeVirt starts only in the phase
-         * PendingPopulation.
+         * A PVC without a Decant source may be waiting for the VM's pod, which KubeVirt starts
+         * only in the phase PendingPopulation.
          */
         return o->claim.provided ? DC_DV_WAITING : DC_DV_PENDING;
     case DC_PHASE_Pending:

@@ -90,7 +90,7 @@ static const char *choose_image_snapshot_class(struct dc_view *v, const json_t *
     return NULL;
 }
 
-/* Returns false if the profile needs no change. */
+/* Set the profile's annotations for golden images. Returns false if they need no change. */
 static bool annotate_for_disk_images(struct dc_view *v, const json_t *class,
                                      const json_t *profile, struct dc_outcome *out)
 {

@@ -150,7 +150,7 @@ int backups_directory_finish(struct backups_directory *d, struct dc_err *err)
         set_metadata(fd, (mode_t)json_integer_value(json_array_get(row, 1)),
                      json_integer_value(json_array_get(row, 2)));
     }
-    /* rename() replaces nothing but an empty directory. */
+    /* rename() can replace only an empty directory, so no data is overwritten. */
     if (syncfs(root) != 0 || rename(d->part, d->to) != 0)
         return dc_fail(err, DC_DEVICE, errno, "--to %s", d->to);
     tree_close(&d->tree);

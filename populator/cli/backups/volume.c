@@ -41,7 +41,10 @@ int backups_volume_open(struct backups_store *store, const struct dc_backup *b,
     if (!dc_buf_addf(&path, "/%s%s", dc_json_text_or_empty(volume, "object"),
                      backups_version(store, volume)))
         return dc_fail(err, DC_NO_MEMORY, 0, "volume");
-    /* The index of a pushed backup verifies itself and each block. */
+    /*
+     * A backup from `decant push` needs no separate checksum: its index has one for itself and
+     * for each block.
+     */
     if (!b->is_pushed && dc_checksum_parse(dc_json_text_or_empty(import, "spec.checksum"),
                                            ret->checksum, err) != 0) {
         err->kind = DC_CORRUPT;

@@ -20,7 +20,7 @@
 #define REDACTED "REDACTED"
 #define TEXT_MAX (256 * DC_MIB)
 
-/* The second group of each match is replaced. */
+/* Regular expressions for credentials. The second capture group of each match is redacted. */
 static const char *const patterns[] = {
     /*
      * The user and password in a URL. A password can contain a slash, but a path can contain an
@@ -38,7 +38,7 @@ static const char *const patterns[] = {
     "([-_]key|accesskey|secretkey|apikey)(=\"[^\"]*\"|=[^ \"]+)",
     /* JSON Web Tokens, and the keys of encrypted backups. */
     "()(eyJ[a-z0-9_-]{8,}[.][a-z0-9_.-]+|AGE-SECRET-KEY-[a-z0-9]+)",
-    /* What a hook has printed, and errors that quote its command. */
+    /* The output of snapshot hooks, and errors that quote their commands. */
     "(exit code [0-9]+: |command cannot be run: )(.+)",
 };
 
@@ -52,7 +52,10 @@ static const char *const opaque_fields[] = {
 static const char *const omitted_fields[] = {"managedFields", "images", "workload",
                                              "definitions", "revisions"};
 
-/* All other annotations lose their values, among them kubectl's last-applied-configuration. */
+/*
+ * Annotations whose values are kept. All others are redacted, including kubectl's
+ * last-applied-configuration.
+ */
 static const char *const known_annotations[] = {
     "populator.cdi.kubevirt.io/*",
     "protection.decant.dev/*",

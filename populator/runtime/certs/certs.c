@@ -19,8 +19,8 @@
 /* Polling interval while the Secrets cannot be watched. */
 #define LOOK_S 60
 /*
- * Polling interval while they are watched. Certificates follow the wall clock, which may jump,
- * and timers do not.
+ * Polling interval while the Secrets are watched. Certificates follow the wall clock, which may
+ * jump, and timers do not.
  */
 #define WATCHED_LOOK_S 3600
 /* Retry delay after a failure, such as an API server outage. */

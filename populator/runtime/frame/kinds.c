@@ -85,7 +85,7 @@ static void trim_event(json_t *event)
 
 #define NAMED(name) "metadata.name=" name
 
-/* A kind without a row is cached whole, in all namespaces. */
+/* Cache settings by kind. A kind that is not listed is cached in full, in all namespaces. */
 static const struct {
     bool many;     /* There may be thousands, of which few are read, so store them as text. */
     bool optional; /* The cluster may not serve this kind. */

@@ -4,7 +4,10 @@
 #include "runtime/activity.h"
 #include "runtime/frame/reconciler.h"
 
-/* Sets the gauges of the kinds that the controller reconciles. They are 0 unless it leads. */
+/*
+ * Set the gauges of the kinds that the controller reconciles. They are 0 unless this process is
+ * the leader.
+ */
 void dc_measure_states(const struct dc_work *work);
 /* Set the gauges directly, for a kind whose states cannot be derived from the caches. */
 void dc_set_state_gauges(const struct dc_work *work, enum dc_kube_kind kind,

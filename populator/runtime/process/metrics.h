@@ -46,7 +46,10 @@ int dc_runtime_metrics_new(struct dc_runtime_metrics **ret, struct dc_err *err);
 /* Free `m`, which may be NULL. */
 void dc_runtime_metrics_free(struct dc_runtime_metrics *m);
 
-/* For dc_kube_on_exchange(); arg is a struct dc_runtime_metrics. */
+/*
+ * The dc_kube_on_exchange() listener that counts API requests. `arg` is a struct
+ * dc_runtime_metrics.
+ */
 void dc_runtime_metrics_api(void *arg, const struct dc_kube_exchange *exchange);
 
 /*
