@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/address_policy.c - which addresses the sources of this agent may resolve to.
+ * node/address_policy.c - restricts the addresses that sources may resolve to.
  *
- * Whoever may make an Import chooses where this node connects to. What listens on the node for
- * itself, and what a cloud tells its machines about themselves, is none of theirs.
+ * Anyone who can create an Import chooses where this node connects. They must not reach
+ * node-local services or the cloud's metadata service.
  */
 #include "node/address_policy.h"
 
@@ -15,23 +15,26 @@
 #include "net/address.h"
 #include "net/machine.h"
 
-/* IANA IPv4 and IPv6 Special-Purpose Address Registries; the metadata services by their vendors. */
+/*
+ * Ranges that are denied by default. Taken from the IANA IPv4 and IPv6 Special-Purpose Address
+ * Registries and the cloud vendors' documentation.
+ */
 static const char *const own[] = {
-    "0.0.0.0/8",          /* this host                                        */
-    "127.0.0.0/8",        /* loopback                                         */
-    "169.254.0.0/16",     /* link-local: 169.254.169.254 of most clouds       */
-    "224.0.0.0/4",        /* multicast                                        */
-    "255.255.255.255/32", /* broadcast                                        */
-    "100.100.100.200/32", /* metadata: Alibaba Cloud                          */
-    "168.63.129.16/32",   /* the host below a machine: Azure                  */
-    "192.0.0.192/32",     /* metadata: Oracle Cloud, classic                  */
-    "::/128",             /* this host                                        */
-    "::1/128",            /* loopback                                         */
-    "fe80::/10",          /* link-local                                       */
-    "ff00::/8",           /* multicast                                        */
-    "fd00:ec2::254/128",  /* metadata: Amazon EC2                             */
-    "fd20:ce::254/128",   /* metadata: Google Cloud                           */
-    DC_ADDRESSES_MACHINE, /* the node, or the agent's pod                     */
+    "0.0.0.0/8",          /* This host. */
+    "127.0.0.0/8",        /* Loopback. */
+    "169.254.0.0/16",     /* Link-local, including most clouds' metadata service. */
+    "224.0.0.0/4",        /* Multicast. */
+    "255.255.255.255/32", /* Broadcast. */
+    "100.100.100.200/32", /* Alibaba Cloud metadata service. */
+    "168.63.129.16/32",   /* Azure host endpoint. */
+    "192.0.0.192/32",     /* Oracle Cloud Classic metadata service. */
+    "::/128",             /* This host. */
+    "::1/128",            /* Loopback. */
+    "fe80::/10",          /* Link-local. */
+    "ff00::/8",           /* Multicast. */
+    "fd00:ec2::254/128",  /* Amazon EC2 metadata service. */
+    "fd20:ce::254/128",   /* Google Cloud metadata service. */
+    DC_ADDRESSES_MACHINE, /* Local interfaces of the node or of the agent's pod. */
 };
 
 static size_t count_entries(const char *const *list)
@@ -54,8 +57,9 @@ static int check_addresses(const char *what, const char *const *list, struct dc_
 }
 
 /*
- * An agent in a pod's network reaches its node also through the pod's gateway, which has an address that
- * Kubernetes does not know. In the node's own network a gateway is another machine.
+ * Returns true if none of the node's addresses is local, which means that the agent runs in a
+ * pod network. There the pod's gateway is the node itself, under an address that Kubernetes
+ * does not know. In the host network, a gateway is a different host.
  */
 static bool is_in_pod(const char *const *node)
 {

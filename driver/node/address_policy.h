@@ -5,21 +5,24 @@
 #include "decant/source.h"
 
 /*
- * All that an agent is to deny which has been told the addresses of its node: deny, these, and in a pod's
- * network the gateways, by which the node is reached too. Lists end with NULL; ret has room for both
- * and 2 more.
+ * Builds the deny list in `ret` from `deny` and the node's addresses in `node`. Adds the
+ * gateways if the agent runs in a pod network, because they also lead to the node. All lists
+ * are NULL-terminated. `ret` needs room for both inputs plus 2 entries.
  */
 void dc_address_policy_deny_node(const char *const *node, const char *const *deny,
                                  const char **ret);
 
 struct dc_address_policy {
     const char *const *allow;
-    const char **deny; /* the agent's own, and what was asked for */
+    const char **deny; /* The built-in ranges plus the configured ones. */
 };
 
-/* Lists end with NULL and are borrowed; each may be NULL. DC_BAD_INPUT names a wrong entry. */
+/*
+ * Validates both lists and initialises the policy. The lists are borrowed and NULL-terminated,
+ * and either may be NULL. Fails with DC_BAD_INPUT on an invalid entry.
+ */
 int dc_address_policy_init(struct dc_address_policy *p, const char *const *allow,
                            const char *const *deny, struct dc_err *err);
 void dc_address_policy_done(struct dc_address_policy *p);
-/* p must outlive the spec. */
+/* Points the allow and deny lists of `spec` at those of `p`, which must outlive `spec`. */
 void dc_address_policy_apply(const struct dc_address_policy *p, struct dc_source_spec *spec);

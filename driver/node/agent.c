@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/agent.c - the agent's parts put together and taken apart. */
+/* node/agent.c - starts and stops the node agent. */
 #include "node/agent.h"
 
 #include <stdlib.h>
@@ -16,8 +16,8 @@
 #include "node/volume.h"
 
 /*
- * Handlers may wait, and watches do; threads are made when they are needed. Each service has its own, so
- * that no number of uploads, or of volumes that are read, keeps a fill from being cancelled.
+ * Handlers and watches may block, so threads are created on demand. Each service has its own
+ * pool, so that uploads and volume reads cannot starve a CancelFill call.
  */
 #define WORKERS 256
 #define QUEUE   128
@@ -25,7 +25,9 @@
 /* The common name in the controller's certificate. */
 #define CONTROLLER "decant-controller"
 
-/* ... and in the gateway's, which may put uploads, read exports and nothing else. */
+/*
+ * The common name in the gateway's certificate. The gateway may only upload and read exports.
+ */
 #define GATEWAY "decant-gateway"
 
 static const struct dc_rpc_guest guests[] = {
@@ -35,11 +37,14 @@ static const struct dc_rpc_guest guests[] = {
 };
 
 #define WRITERS 2
-/* Of a worker with several volumes: the memory limit of deploy/worker has room for so many. */
+/*
+ * Concurrent fills in a worker pod with several volumes. The memory limit in deploy/worker is
+ * sized for this number.
+ */
 #define WORKER_FILLS 3
 #define STOP_MS      20000u
 
-/* Watchers leave at once when the agent stops; this is for calls that are being answered. */
+/* Time that running calls get to finish at shutdown. Watches end immediately. */
 #define GRACE_MS 1000
 
 static void recover_job(void *arg, const struct dc_journal_record *record)
@@ -99,7 +104,7 @@ static int start_server(struct dc_agent *agent, const struct dc_agent_config *co
     return dc_rpc_server_start(&rpc, &agent->server, err);
 }
 
-/* What is attached already, and of what kind. */
+/* Validates a worker pod's volume paths, and detects which of them are block devices. */
 static int take_local(struct dc_agent *agent, const struct dc_agent_config *config,
                       struct dc_err *err)
 {
@@ -171,18 +176,23 @@ static int make_table(struct dc_agent *agent, const struct dc_agent_config *conf
     return 0;
 }
 
-/* What is missing is said now, and not with the first fill. */
+/*
+ * Checks the sandbox at startup, so that missing features are reported before the first fill.
+ */
 static int check_confinement(struct dc_agent *agent, struct dc_err *err)
 {
     if (dc_confine_check(&agent->confinement, &agent->missing_parts, err) != 0)
         return -1;
     dc_node_metrics_confinement(agent->metrics, agent->missing_parts);
-    if (!agent->local) /* without memory for it, each job starts its child */
+    if (!agent->local) /* If allocating the pre-started child fails, each job starts its own. */
         agent->confinement.spare = dc_confined_spare_new(agent->confinement.program);
     return 0;
 }
 
-/* Early, so that an endpoint that cannot be had is told before anything is detached. */
+/*
+ * Starts the HTTP server. Called early, so that a bind error is reported before any volume is
+ * detached.
+ */
 static int serve_http(struct dc_agent *agent, const struct dc_agent_config *config,
                       struct dc_err *err)
 {
@@ -195,7 +205,7 @@ static int serve_http(struct dc_agent *agent, const struct dc_agent_config *conf
 
 static void agent_stop_at(struct dc_agent **agent)
 {
-    (void)dc_agent_stop(*agent); /* what hangs keeps the agent until the process ends */
+    (void)dc_agent_stop(*agent); /* If a job hangs, the agent is never freed. */
 }
 
 int dc_agent_start_confined(const struct dc_agent_config *config,
@@ -264,7 +274,7 @@ bool dc_agent_stop(struct dc_agent *agent)
         return true;
     if (agent->table) {
         dc_table_stop(agent->table);
-        dc_jobs_turn(agent); /* those that wait have no thread that would end them */
+        dc_jobs_turn(agent); /* Queued jobs have no thread to end them. */
     }
     dc_rpc_server_stop(dc_steal(agent->server), GRACE_MS);
     if (agent->table && !dc_table_wait_idle(agent->table, agent->stop_ms))
@@ -284,7 +294,8 @@ bool dc_agent_stop(struct dc_agent *agent)
     dc_clone_sources_done(&agent->clone_sources);
     dc_served_exports_done(&agent->served_exports);
     free(agent->spill_dir);
-    dc_close_at(&agent->lock_fd); /* last: until here volumes may be attached */
+    /* Unlock the state directory last, once no volume can be attached. */
+    dc_close_at(&agent->lock_fd);
     free(agent);
     return true;
 }

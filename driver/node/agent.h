@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/agent.h - inside of decant/agent.h: what the files of this room share. */
+/* node/agent.h - internals of the node agent. The public API is in decant/agent.h. */
 #pragma once
 #include <stdatomic.h>
 #include <stdint.h>
@@ -21,27 +21,33 @@
 #include "node/upload/upload.h"
 #include "rpc/rpc.h"
 
-/* Drivers that nobody talks to just now. Fills that run at the same time have one each. */
+/* Maximum number of idle CSI driver connections to cache. Each running fill has its own. */
 #define DC_DRIVERS_IDLE 8
 struct dc_driver_cache {
-    pthread_mutex_t lock; /* no other is taken under it */
+    pthread_mutex_t lock; /* No other lock is taken while this one is held. */
     struct dc_driver_idle {
-        struct dc_csi_node *node; /* NULL: a free place */
+        struct dc_csi_node *node; /* NULL if the slot is free. */
         char driver[DC_CSI_NAME_MAX + 1];
     } idle[DC_DRIVERS_IDLE];
 };
 
 struct dc_agent {
     const char *kubelet_dir, *state_dir;
-    const char *local;        /* the one volume, attached already; NULL: CSI drivers' */
-    const char *local_source; /* the same of what is copied to it; NULL: nothing is */
-    const char
-        *local_image; /* the files of the image that is the source; NULL: it has none here */
-    const char *local_fill; /* the one fill that it is for; NULL: the first that comes */
+    /*
+     * Path of a worker pod's volume, which kubelet has attached. NULL if the agent attaches
+     * volumes through CSI drivers.
+     */
+    const char *local;
+    const char *local_source; /* Path of the volume that a worker pod clones, or NULL. */
+    /* Directory or socket that provides the files of the source container image, or NULL. */
+    const char *local_image;
+    /* ID of the only fill that this worker pod accepts. If NULL, it accepts the first one. */
+    const char *local_fill;
     bool local_block, local_source_block;
-    bool local_serves; /* local is read by a fill elsewhere or exported, and not written */
-    bool local_many;   /* local is a directory, and has a volume for each fill */
-    char *spill_dir;   /* below state_dir, empty at the start */
+    /* The worker pod's volume is only read, for a clone on another node or an export. */
+    bool local_serves;
+    bool local_many; /* `local` is a directory with one volume per fill. */
+    char *spill_dir; /* Temporary files under `state_dir`. Emptied at startup. */
     struct dc_address_policy policy;
     struct dc_bandwidth bandwidth;
     struct dc_shared_downloads shared_downloads;
@@ -50,92 +56,111 @@ struct dc_agent {
     struct dc_driver_cache drivers;
     struct dc_clone_sources clone_sources;
     struct dc_served_exports served_exports;
-    struct dc_confine_options confinement; /* without a group */
-    struct dc_tree_opener trees;           /* with that confinement */
-    unsigned missing_parts;                /* of the confinement, as of dc_confine_check() */
+    /* Sandbox options for all jobs, with `group` unset. */
+    struct dc_confine_options confinement;
+    struct dc_tree_opener trees; /* Opens directory trees for reading in the sandbox. */
+    /* Bit mask of unavailable sandbox features, from dc_confine_check(). */
+    unsigned missing_parts;
     uint32_t stop_ms;
-    uint64_t fill_memory; /* bytes; 0: the fill's own choice */
-    int lock_fd;          /* of state_dir */
+    uint64_t fill_memory; /* Buffer limit per fill in bytes, or 0 for the default. */
+    int lock_fd;          /* Holds the lock on `state_dir`. */
     struct dc_table *table;
-    /* What the thread of a job does: dc_job_run(). */
+    /* The function that job threads run, dc_job_run(). */
     struct dc_job *(*run_job)(struct dc_agent *agent, struct dc_job *job,
                               struct dc_request *req);
     struct dc_fill_log *fill_log;
     struct dc_loop_threads *writers;
     struct dc_node_metrics *metrics;
-    struct dc_node_http *http; /* NULL: none was asked for */
+    struct dc_node_http *http; /* NULL if no HTTP endpoint is configured. */
     struct dc_rpc_server *server;
     struct dc_rpc_service services[4];
     _Atomic unsigned watchers, all_watchers;
-    _Atomic uint64_t checkpoint_ns; /* when a worker has last told a large one; 0: never */
+    _Atomic uint64_t checkpoint_ns; /* When a large checkpoint was last reported, or 0. */
 };
 
-/* agent.c: dc_agent_start() for a program that calls dc_confined_main(). DC_INTERNAL: a part that is required is missing. */
+/*
+ * Like dc_agent_start(), with a sandbox mode, for programs that call dc_confined_main(). Fails
+ * with DC_INTERNAL if a required sandbox feature is unavailable.
+ */
 int dc_agent_start_confined(const struct dc_agent_config *config,
                             enum dc_confinement confinement, struct dc_agent **ret,
                             struct dc_err *err);
 
 /* --- job_threads.c --- */
 
-/* Run an admitted job when its turn comes. Takes req; the caller keeps its reference. */
+/*
+ * Starts an admitted job, or queues it until a run slot is free. Takes ownership of `req`. The
+ * caller keeps its reference to `job`.
+ */
 void dc_job_start(struct dc_agent *agent, struct dc_job *job, struct dc_request *req);
-/* Only detach a recovering job, at once. It is ended on failure. The caller keeps its reference. */
+/*
+ * Starts a thread that detaches the volumes of a job recovered after a crash. Ends the job if
+ * the thread cannot start. The caller keeps its reference.
+ */
 int dc_job_detach(struct dc_agent *agent, struct dc_job *job, struct dc_err *err);
-/* After waiting jobs were asked to end: end them, and begin those whose turn has come. */
+/* Ends queued jobs that were cancelled, and starts queued jobs for which a run slot is free. */
 void dc_jobs_turn(struct dc_agent *agent);
 
-/* Lower what a hold has to so many bytes, and begin the fills that have waited for that. */
+/* Shrinks a memory reservation to at most `keeps` bytes, and starts any fills that then fit. */
 void dc_jobs_give_back(struct dc_agent *agent, struct dc_hold *hold, uint64_t keeps);
 /*
- * For what is no fill: wait until the hold has what it wants. is_stopped is asked under the
- * table's lock.
+ * Blocks a probe or push until its memory reservation is granted. Returns false if the agent
+ * stops or is_stopped() returns true first. is_stopped() runs with the job table locked.
  */
 bool dc_jobs_await_memory(struct dc_agent *agent, struct dc_hold *hold,
                           bool (*is_stopped)(void *arg), void *arg);
 
 /*
- * run_job.c: one job from its turn to its end; req NULL: only detach. Takes req and the reference.
- * Returns the job whose turn it is then, or NULL: agent may be gone.
+ * Runs a job to completion, or only detaches its volumes if `req` is NULL. Consumes `req` and
+ * the reference to `job`. Returns the next job to run, or NULL, in which case `agent` may
+ * already be freed.
  */
 struct dc_job *dc_job_run(struct dc_agent *agent, struct dc_job *job, struct dc_request *req);
 
-/* --- driver_cache.c: CSI drivers, found once and not for each fill --- */
+/* --- driver_cache.c: cached connections to CSI drivers --- */
 
 /*
- * One for this thread, whose calls are counted, and logged with the fill; fill_id is borrowed until it is
- * given back. *ret_new: nobody has talked to it before.
+ * Gets a connection to a CSI driver for this thread's exclusive use. Its calls are counted in
+ * the metrics and logged with `fill_id`, which must stay valid until the connection is
+ * returned. Sets `*ret_new` if the connection was not cached.
  */
 int dc_driver_cache_take(struct dc_agent *agent, const char *fill_id, const char *driver,
                          struct dc_csi_node **ret, bool *ret_new, struct dc_err *err);
-/* Its last call was answered; else dc_csi_node_free() it. NULL is allowed. */
+/*
+ * Returns a connection to the cache. `node` may be NULL. If its last call got no response, use
+ * dc_csi_node_free() instead.
+ */
 void dc_driver_cache_put(struct dc_agent *agent, const char *driver, struct dc_csi_node *node);
 void dc_driver_cache_init(struct dc_driver_cache *d);
-void dc_driver_cache_done(struct dc_driver_cache *d); /* no fill may run any more */
+void dc_driver_cache_done(struct dc_driver_cache *d); /* Call after all fills have ended. */
 
-/* --- state/restart_records.c: what an agent leaves to the next one --- */
+/* --- state/restart_records.c: job state that survives a restart --- */
 
-/* Open the log of fills and show what it says of fills that nobody has released. */
+/* Opens the fill log and restores the fills that the controller has not released. */
 int dc_restore_jobs(struct dc_agent *agent, struct dc_err *err);
-/* On success it is on stable storage, and so is what went before it. */
+/*
+ * Each of these appends a record to the fill log. On success, that record and all earlier ones
+ * are on stable storage.
+ */
 int dc_record_started(struct dc_agent *agent, const struct dc_job *job, struct dc_err *err);
 int dc_record_cancelled(struct dc_agent *agent, const char *fill_id, int64_t generation,
                         struct dc_err *err);
 int dc_record_released(struct dc_agent *agent, const char *fill_id, int64_t generation,
                        struct dc_err *err);
-/* how: DC_OK, or why it has failed. Before its end is shown. */
+/* Records the job's outcome `how`. Call before reporting that the job has ended. */
 int dc_record_ended(struct dc_agent *agent, struct dc_job *job, const struct dc_err *how,
                     struct dc_err *err);
-/* Make an empty directory for what fills put aside. */
+/* Creates or empties the directory for the temporary files of fills. */
 int dc_clear_spill_dir(struct dc_agent *agent, struct dc_err *err);
 
 /*
- * clone/serve_source.c: let an agent elsewhere read the volume that is attached for this job, until that is
- * cancelled. The job's thread. Fails always: DC_CANCELLED is the good end.
+ * Serves the job's attached volume to an agent on another node until the job is cancelled. Runs
+ * on the job's thread. Always returns -1, with DC_CANCELLED on a normal shutdown.
  */
 int dc_clone_source_serve(struct dc_agent *agent, struct dc_job *job,
                           const struct dc_request *req,
                           const struct dc_source_volume *source_volume, struct dc_err *err);
 
-/* fill/run_fill.c: fill the attached volume and wait for it. The job's thread. */
+/* Populates the attached volume and blocks until that is done. Runs on the job's thread. */
 int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
                 struct dc_err *err);

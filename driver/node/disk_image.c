@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/disk_image.c - the file of a file system that is a disk: its size, room for it, and its owner. */
+/* node/disk_image.c - size, preallocation and ownership of disk.img on a Filesystem volume. */
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -15,12 +15,15 @@
 #include "decant/cleanup.h"
 #include "node/volume.h"
 
-#define STAT_BLOCK 512u /* st_blocks counts these, stat(2) */
+#define STAT_BLOCK 512u /* The unit of st_blocks, see stat(2). */
 
-/* KubeVirt's VMs run as this user and group (STO-1, STO-6). */
+/* KubeVirt runs VMs with this user and group ID. */
 #define QEMU_ID 107
 
-/* The room is measured before the old file goes, as file systems count what is freed late. */
+/*
+ * Measures free space before removing the old file, because file systems report freed space
+ * with a delay.
+ */
 int dc_image_prepare(const char *path, const char *dir, uint64_t capacity,
                      uint64_t volume_bytes, bool resume, struct dc_image_size *ret,
                      struct dc_err *err)
@@ -44,9 +47,12 @@ int dc_image_prepare(const char *path, const char *dir, uint64_t capacity,
     return 0;
 }
 
-#define ALLOCATE_STEP (64 * DC_MIB) /* a cancel waits for one */
+#define ALLOCATE_STEP (64 * DC_MIB) /* Cancellation is checked between steps. */
 
-/* Where fallocate(2) is not supported, glibc writes to each block that begins with a zero: posix_fallocate(3). */
+/*
+ * Returns 0 or an errno value. Without fallocate(2) support, glibc's posix_fallocate(3) writes
+ * to each block that starts with a zero byte.
+ */
 static int allocate_file(int fd, uint64_t bytes, bool (*is_cancelled)(void *arg), void *arg)
 {
     for (uint64_t at = 0; at < bytes;) {
@@ -68,14 +74,17 @@ int dc_image_allocate(const char *dir, bool (*is_cancelled)(void *arg), void *ar
 
     if (!path)
         return dc_fail(err, DC_NO_MEMORY, 0, "path of %s", DC_IMAGE_NAME);
-    /* A copied volume may have a link or a device of that name. */
+    /* In a cloned volume, disk.img may be a symbolic link or a device node. */
     if (lstat(path, &st) != 0 ? errno == ENOENT : !S_ISREG(st.st_mode))
         return 0;
     dc_autoclose int fd = open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0 || fstat(fd, &st) != 0)
         return dc_fail(err, DC_DEVICE, errno, "open %s", path);
 
-    /* On a share, posix_fallocate() would go over all that the engine has written once more. */
+    /*
+     * Skip a fully allocated file on a network file system, where posix_fallocate() would
+     * revisit every block.
+     */
     if (!dc_fs_has(fd, DC_FS_LOCAL) && st.st_blocks * STAT_BLOCK >= st.st_size)
         return 0;
     const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, st.st_mtim};
@@ -109,7 +118,7 @@ int dc_image_give(const char *path, const Decant__V1alpha1__FileStat *s, bool *l
         *lacks_owner = true;
         mode &= ~(mode_t)(S_ISUID | S_ISGID);
     }
-    /* Where the server decides whose it is, it may decide the rest, too. */
+    /* A file server that refuses to set the owner may refuse the mode and time too. */
     if (((fchmod(fd, mode) != 0 || futimens(fd, times) != 0) &&
          !(*lacks_owner && tree_refuses_owner(errno))) ||
         fsync(fd) != 0)
@@ -147,7 +156,10 @@ int dc_image_inherit_access(int volume, const char *dir, struct dc_err *err)
 
 /* --- Sizes --- */
 
-/* What holds the image if it needs as large a share of it as of this volume; UINT64_MAX when that is too much. */
+/*
+ * Returns the capacity needed for `image` bytes, given that `capacity` yields `max` usable
+ * bytes. Returns UINT64_MAX on overflow.
+ */
 static uint64_t scale_capacity(uint64_t image, uint64_t capacity, uint64_t max)
 {
     unsigned __int128 r = ((unsigned __int128)image * capacity + max - 1) / max;

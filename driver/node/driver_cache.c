@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/driver_cache.c - CSI drivers, found once and not for each fill.
+ * node/driver_cache.c - reuses connections to CSI drivers across fills.
  *
- * To find one costs two connections and four calls, which is more than a small volume's own four. Who
- * has ended with a driver leaves it for the next fill; one that was restarted meanwhile is found again.
+ * Discovering a driver takes two connections and four calls, which costs more than the four
+ * calls that attach and detach a small volume. A driver that has restarted is discovered again.
  */
 #include <stdio.h>
 #include <string.h>
@@ -24,7 +24,7 @@ void dc_driver_cache_done(struct dc_driver_cache *d)
     pthread_mutex_destroy(&d->lock);
 }
 
-/* NULL: none is idle. */
+/* Removes and returns an idle connection to `driver`, or returns NULL. */
 static struct dc_csi_node *take_idle(struct dc_driver_cache *d, const char *driver)
 {
     struct dc_csi_node *node = NULL;
@@ -69,5 +69,5 @@ void dc_driver_cache_put(struct dc_agent *agent, const char *driver, struct dc_c
         d->idle[i].node = dc_steal(node);
     }
     pthread_mutex_unlock(&d->lock);
-    dc_csi_node_free(node); /* there are enough */
+    dc_csi_node_free(node); /* Still set only if the cache is full. */
 }

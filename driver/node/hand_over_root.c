@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/hand_over_root.c - runs in a container of the image to import, and gives the worker pod's other container
- * access to the image's files, without a copy.
+ * node/hand_over_root.c - runs in a container of the image to import, and gives the worker
+ * container access to the image's files without copying them.
  *
- *     hand-over-root install DIR         put this program into DIR, a volume of both containers
- *     hand-over-root serve SOCKET ROOT   pass the directory ROOT to whoever connects, until SIGTERM
+ *     hand-over-root install DIR         copy this program to DIR, a shared volume
+ *     hand-over-root serve SOCKET ROOT   pass directory ROOT to each client until SIGTERM
  *
- * Images with a disk have no programs, and no libraries: this one is linked statically. It runs nothing of
- * the image and reads nothing in it. With the directory go a zero byte and those variables of its environment, which is
- * the image's, that become labels of the claim; each ends in a zero byte.
+ * It is linked statically, because container disks have no programs or libraries. It neither
+ * runs nor reads anything in the image.
+ *
+ * The message that carries the directory consists of a NUL byte and the image's environment
+ * variables that become PVC labels, each NUL-terminated.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -36,7 +38,7 @@ static int install(const char *dir)
 
     (void)snprintf(path, sizeof path, "%s/" NAME, dir);
     int from = open("/proc/self/exe", O_RDONLY | O_CLOEXEC);
-    /* The container that was here before may have been killed while it wrote. */
+    /* Truncate any partial copy left by a container that was killed. */
     int to = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0755);
     if (from < 0 || to < 0)
         return fail(path);
@@ -45,7 +47,7 @@ static int install(const char *dir)
     return n == 0 && fchmod(to, 0755) == 0 && close(to) == 0 ? 0 : fail(path);
 }
 
-#define MESSAGE_SIZE 4096 /* as in fill/image_root.c */
+#define MESSAGE_SIZE 4096 /* Must match fill/image_root.c. */
 
 static size_t make_message(char ret[MESSAGE_SIZE])
 {
@@ -63,7 +65,7 @@ static size_t make_message(char ret[MESSAGE_SIZE])
     return used;
 }
 
-/* unix(7), SCM_RIGHTS. */
+/* Sends `fd` with SCM_RIGHTS, see unix(7). */
 static void pass(int to, int fd)
 {
     union {
@@ -80,7 +82,7 @@ static void pass(int to, int fd)
                                .msg_controllen = sizeof control};
 
     memcpy(CMSG_DATA(&control.head), &fd, sizeof fd);
-    (void)sendmsg(to, &msg, MSG_NOSIGNAL); /* a worker that has restarted connects again */
+    (void)sendmsg(to, &msg, MSG_NOSIGNAL); /* On failure, the worker connects again. */
 }
 
 static void stop(int number)
@@ -98,10 +100,10 @@ static int serve(const char *path, const char *root)
     if (dir < 0 || socket_fd < 0 || strlen(path) >= sizeof at.sun_path)
         return fail(root);
     (void)snprintf(at.sun_path, sizeof at.sun_path, "%s", path);
-    (void)signal(SIGTERM, stop); /* the first process of a container has no default for it */
+    (void)signal(SIGTERM, stop); /* PID 1 of a container ignores signals without a handler. */
     (void)signal(SIGINT, stop);
     (void)unlink(path);
-    (void)umask(0); /* the worker may be another user */
+    (void)umask(0); /* The worker may run as another user. */
     if (bind(socket_fd, (struct sockaddr *)&at, sizeof at) != 0 || listen(socket_fd, 8) != 0)
         return fail(path);
     for (;;) {

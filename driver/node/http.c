@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/http.c - the agent's /metrics, /healthz, /readyz and /confinement.
+ * node/http.c - the agent's /metrics, /healthz, /readyz and /confinement endpoints.
  *
- * Whether the agent is well is read off, never waited for: a probe that has to wait is one more that
- * hangs.
+ * Health checks never block, so that they still respond when the agent hangs.
  */
 #include "node/http.h"
 
@@ -15,7 +14,7 @@
 #include "web/metrics.h"
 #include "web/web.h"
 
-#define HANG_MS 1000u /* longer than any step of a fill on a loop, or with the table */
+#define HANG_MS 1000u /* No event loop callback or job table operation should take this long. */
 
 enum { OK = 200, UNAVAILABLE = 503 };
 
@@ -27,8 +26,8 @@ struct dc_node_http {
     enum dc_confinement confinement;
     unsigned missing_parts;
     _Atomic bool ready;
-    _Atomic uint64_t
-        taken_ns; /* since when each visitor has found the table's lock taken; 0: free */
+    /* Since when every check has found the job table locked, or 0 if it was last free. */
+    _Atomic uint64_t taken_ns;
     struct dc_web_route routes[5];
 };
 
@@ -40,7 +39,9 @@ static int answer_health(struct dc_buf *ret)
     return OK;
 }
 
-/* A lock that is taken once is in use. */
+/*
+ * Returns true if every check for HANG_MS found the table locked. Brief contention is normal.
+ */
 static bool table_hangs(struct dc_node_http *h)
 {
     uint64_t now = dc_clock_ns(), since = 0;
@@ -90,7 +91,7 @@ static int answer_readyz(void *arg, struct dc_buf *ret, struct dc_err *err)
     return answer_health(ret);
 }
 
-/* For decant doctor. */
+/* Reports the sandbox mode and missing features to `decant doctor`. */
 static int answer_confinement(void *arg, struct dc_buf *ret, struct dc_err *err)
 {
     static const char *const modes[] = {[DC_CONFINEMENT_AUTO] = "auto",

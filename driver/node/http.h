@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/http.h - the agent's /metrics, /healthz, /readyz and /confinement.
+ * node/http.h - the agent's /metrics, /healthz, /readyz and /confinement endpoints.
  *
- * /healthz asks whether starting the agent again would help: 200 unless a writer or its table has
- * hung for a second, else 503. /readyz asks whether to send it fills: 200 while it serves, else 503. Each says
- * why, a line a reason.
+ * /healthz returns 503 if a writer thread or the job table has been stuck for a second, so that
+ * a restart would help. /readyz returns 503 unless the agent accepts fills. The body lists one
+ * reason per line. Otherwise both return 200.
  */
 #pragma once
 #include "confine/confine.h"
@@ -15,12 +15,15 @@
 
 struct dc_node_http;
 
-/* Serve on "ADDRESS:PORT". What is given is borrowed and outlives the server. */
+/*
+ * Listens on `endpoint` ("ADDRESS:PORT"). The arguments are borrowed and must outlive the
+ * server.
+ */
 int dc_node_http_start(const char *endpoint, struct dc_table *table,
                        struct dc_loop_threads *writers, struct dc_node_metrics *metrics,
                        enum dc_confinement confinement, unsigned missing_parts,
                        struct dc_node_http **ret, struct dc_err *err);
-/* From now on the agent is ready, until its table stops. NULL is allowed. */
+/* Makes /readyz succeed until the agent stops. Accepts NULL. */
 void dc_node_http_ready(struct dc_node_http *h);
-int dc_node_http_port(const struct dc_node_http *h); /* NULL: 0 */
-void dc_node_http_stop(struct dc_node_http *h);      /* NULL is allowed */
+int dc_node_http_port(const struct dc_node_http *h); /* Returns 0 if `h` is NULL. */
+void dc_node_http_stop(struct dc_node_http *h);      /* Accepts NULL. */

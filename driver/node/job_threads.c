@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/job_threads.c - the threads of fills: one for each that has its turn, none for those that wait.
+ * node/job_threads.c - runs each active job on its own thread. Queued jobs have none.
  *
- * A thread that has ended its fill takes the next one that waits, or is gone: when nothing waits,
- * the agent may be, too.
+ * A thread that finishes a job takes the next queued one. If there is none, it exits without
+ * touching the agent, which may already be freed.
  */
 #include <stdlib.h>
 
@@ -13,7 +13,7 @@
 #include "location/kinds.h"
 #include "node/agent.h"
 
-/* CSI calls and logging need little of it; sanitizers triple that. */
+/* CSI calls and logging need little stack, but sanitizers triple the usage. */
 #define STACK_BYTES (1u << 20)
 
 struct task {
@@ -31,7 +31,7 @@ static void *task_main(void *arg)
         t.job = t.agent->run_job(t.agent, t.job, t.req);
         t.req = t.job ? t.job->req : NULL;
         if (t.job)
-            t.job->req = NULL; /* ours, since the turn is */
+            t.job->req = NULL; /* This thread owns the request from here on. */
     }
     return NULL;
 }
@@ -63,7 +63,7 @@ static int task_start(struct dc_agent *agent, struct dc_job *job, struct dc_requ
     return -1;
 }
 
-/* A fill that ends without having begun. */
+/* Ends a job that was cancelled or failed before it got a thread. */
 static void task_end(struct dc_agent *agent, struct dc_job *job, const struct dc_err *err)
 {
     const struct dc_field fields[] = {
@@ -104,17 +104,20 @@ void dc_jobs_turn(struct dc_agent *agent)
 
 /* --- Memory --- */
 
-/* A child with its connections, its job's thread, and the map of what is written. */
+/* Base memory of a fill: child process, connections, job thread and map of written ranges. */
 #define FILL_BYTES (6 * DC_MIB)
-/* What an archive notes of its directories; and all buffers and lists of a tree of files. */
+/*
+ * Extra memory for an archive's directory metadata, and for a file import's buffers and lists.
+ */
 #define ARCHIVE_BYTES (24 * DC_MIB)
 #define FILES_BYTES   (40 * DC_MIB)
 /* The default limit of dc_fill_spec.memory_bytes, with the largest xz or zstd window. */
 #define ENGINE_MAX_BYTES (200 * DC_MIB)
-/* The engine asks for these first: fill/readers.c. */
+/* The buffers that the engine requests first. See fill/readers.c. */
 #define BUFFER_BYTES        (18 * DC_MIB)
 #define UPLOAD_BUFFER_BYTES (6 * DC_MIB)
-#define LOOK_NS             (200 * DC_NS_PER_MS) /* a call that is given up wakes nobody */
+/* Poll interval, because a cancelled RPC does not wake the monitor. */
+#define LOOK_NS (200 * DC_NS_PER_MS)
 
 static void estimate_memory(struct dc_agent *agent, struct dc_job *job,
                             const struct dc_request *req)
@@ -185,7 +188,7 @@ void dc_job_start(struct dc_agent *agent, struct dc_job *job, struct dc_request 
     estimate_memory(agent, job, req);
     if (!job->upload || !dc_upload_await(agent, job, req))
         dc_table_queue(agent->table, job, req);
-    dc_jobs_turn(agent); /* also for one that was asked to end before it was parked */
+    dc_jobs_turn(agent); /* Also ends this job if it has already been cancelled. */
 }
 
 int dc_job_detach(struct dc_agent *agent, struct dc_job *job, struct dc_err *err)

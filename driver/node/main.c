@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/main.c - decant-node: signals, start, stop.
+ * node/main.c - decant-node: options, signals, startup and shutdown.
  *
- * Exit codes: 0 told to stop, or the worker's fill was released; 1 cannot start; 2 wrong options;
- * 3 a worker was told to stop before its fill was released, whose journal is left in its state.
+ * Exit codes:
+ *   0  stopped by a signal, or the worker's fill was released
+ *   1  could not start
+ *   2  invalid options
+ *   3  a worker was stopped before its fill was released; the journal is kept
  */
 #include <assert.h>
 #include <fcntl.h>
@@ -31,10 +34,10 @@
 /* Well within the 60 s that deploy/node leaves between SIGTERM and SIGKILL. */
 #define STOP_MS 20000
 
-/* How soon a worker sees that it is not needed any more. */
+/* Interval for checking whether the certificates exist or a worker's fill was released. */
 #define LOOK_NS 100000000L
 
-/* How soon a sidecar tries again to start. */
+/* Delay between startup attempts with --sidecar. */
 #define RETRY_S 5
 
 enum { OPTIONS = 24 };
@@ -44,8 +47,8 @@ struct settings {
     struct dc_agent_config agent;
     uint64_t writers, fills;
     struct dc_opt_list allow, deny, node;
-    const char *denied[2 * DC_OPT_LIST_MAX + 2]; /* deny, and the node */
-    unsigned confinement;                        /* enum dc_confinement */
+    const char *denied[2 * DC_OPT_LIST_MAX + 2]; /* `deny` plus the node's addresses. */
+    unsigned confinement;                        /* An enum dc_confinement. */
     bool worker, sidecar;
     const char *volumes;
     const char *log_level;
@@ -316,7 +319,7 @@ static bool has_certificates(const char *dir)
     for (size_t i = 0; i < DC_LEN(names); i++) {
         int n = snprintf(path, sizeof path, "%s/%s", dir, names[i]);
 
-        /* One too long is not waited for: the start says what is wrong with it. */
+        /* Do not wait for a path that is too long. Startup reports that error. */
         if (n > 0 && (size_t)n < sizeof path && access(path, F_OK) != 0)
             return false;
     }
@@ -324,8 +327,8 @@ static bool has_certificates(const char *dir)
 }
 
 /*
- * The controller makes them, and may be started after this. 0: they are there; else the signal
- * that came first.
+ * Waits for the TLS files, which the controller creates and may not have created yet. Returns
+ * 0, or the signal that interrupted the wait.
  */
 static int await_certificates(const char *dir, const sigset_t *signals)
 {
@@ -345,7 +348,7 @@ static int await_certificates(const char *dir, const sigset_t *signals)
     return got < 0 ? 0 : got;
 }
 
-/* The signal that came, or -1: the worker's fill has been released. */
+/* Waits for a stop signal and returns it. Returns -1 when a worker's fill has been released. */
 static int wait_end(const struct dc_agent *agent, const sigset_t *signals, bool worker)
 {
     const struct timespec look = {.tv_nsec = LOOK_NS};
@@ -362,7 +365,7 @@ static int wait_end(const struct dc_agent *agent, const sigset_t *signals, bool 
     return got;
 }
 
-/* One that cannot be used is said now, and not with the first fill. */
+/* Validates the proxy variables at startup, rather than failing the first fill. */
 static int check_proxies(struct dc_err *err)
 {
     DC_AUTO(dc_proxies_done) struct dc_proxies p = {0};
@@ -376,8 +379,9 @@ static int check_proxies(struct dc_err *err)
 }
 
 /*
- * lib/decant/decant-confined beside this program's folder; NULL: this program is its own child. The path leads through a descriptor
- * that stays open, so that an upgrade that replaces the file does not change the child of a running agent.
+ * Returns a path to ../lib/decant/decant-confined, or NULL if decant-node must act as its own
+ * sandboxed child. The path refers to an open descriptor, so replacing the file in an upgrade
+ * does not affect a running agent.
  */
 static const char *find_child_program(void)
 {
@@ -404,7 +408,7 @@ static const char *find_child_program(void)
     return held;
 }
 
-/* *ret stays NULL if a signal comes before the certificates do. */
+/* Leaves `*ret` NULL if a signal arrives while waiting for the certificates. */
 static int start_agent(const struct settings *s, const sigset_t *signals, struct dc_agent **ret,
                        struct dc_err *err)
 {
@@ -442,7 +446,8 @@ static int run_agent(const struct settings *s, const sigset_t *signals)
     if (!dc_agent_stop(agent)) {
         dc_log(DC_LOG_WARN, "node",
                "a CSI driver does not answer: the next start detaches what is still attached");
-        _exit(code); /* the threads that wait for it use what a return would take away */
+        /* Skip cleanup, which would free state that the blocked threads still use. */
+        _exit(code);
     }
     dc_log(DC_LOG_INFO, "node", "stopped");
     return code;

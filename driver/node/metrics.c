@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/metrics.c - what the agent counts of its fills and CSI calls. */
+/* node/metrics.c - the agent's metrics for fills and CSI calls. */
 #include "node/metrics.h"
 
 #include <stdlib.h>
@@ -17,7 +17,7 @@
 #define MS DC_NS_PER_MS
 #define S  DC_NS_PER_S
 
-/* Two minutes are what a call has: attach/attach.h. */
+/* The last bucket matches the two-minute CSI call timeout in attach/attach.h. */
 static const uint64_t csi_bounds[] = {5 * MS,   10 * MS,  25 * MS, 50 * MS,   100 * MS,
                                       250 * MS, 500 * MS, S,       2500 * MS, 5 * S,
                                       10 * S,   30 * S,   60 * S,  120 * S};
@@ -119,7 +119,7 @@ enum bytes { B_PULLED, B_DURABLE, B_ZERO, B_RESUMED, B_PUSHED, N_BYTES };
 static const char *const bytes_names[N_BYTES] = {"pulled", "durable", "zero", "resumed",
                                                  "pushed"};
 
-/* As the sinks call themselves, and what others know it by. */
+/* Maps internal sink names to values of the "engine" label. */
 static const struct {
     const char *sink, *name;
 } engines[] = {{"uring", "io_uring"}, {"threads", "threads"}, {"archive", "archive"}};
@@ -135,7 +135,9 @@ struct dc_node_metrics {
     struct dc_process_metrics process;
     struct dc_family *family[N_FAMILIES];
 
-    /* Made at start: to count is an addition, and what has not happened is there as 0. */
+    /*
+     * Created at startup, so that counting needs no lookup and unused series are exported as 0.
+     */
     struct dc_series *ended[DC_LEN(kinds)];
     struct dc_series *phase[N_PHASES];
     struct dc_series *bytes[N_BYTES];
@@ -144,7 +146,7 @@ struct dc_node_metrics {
     struct dc_series *fill_seconds, *retries, *shared, *waiting, *fills_max;
 };
 
-/* --- Made and freed --- */
+/* --- Setup and teardown --- */
 
 static const char *result_of(enum dc_err_kind how)
 {
@@ -202,13 +204,13 @@ void dc_node_metrics_free(struct dc_node_metrics *m)
 
 /* --- Counting --- */
 
-/* How much more it is; all of it when it is less: it has started over. */
+/* Returns the increase of a counter. A decrease means that it restarted from 0. */
 static uint64_t count_increase(uint64_t before, uint64_t now)
 {
     return now >= before ? now - before : now;
 }
 
-/* What this run has made durable itself. */
+/* Returns the bytes made durable by this run, excluding those of earlier attempts. */
 static uint64_t own_durable(const struct dc_fill_progress *p)
 {
     return p->durable > p->resumed ? p->durable - p->resumed : 0;
@@ -259,7 +261,10 @@ void dc_node_metrics_confinement(struct dc_node_metrics *m, unsigned missing)
         dc_series_set(m->part[i], !(missing & 1u << i));
 }
 
-/* google.golang.org/grpc/codes, in the words of its documents. */
+/*
+ * Returns the canonical name of a gRPC status code, as documented in
+ * google.golang.org/grpc/codes.
+ */
 static const char *code_name(int status)
 {
     static const char *const names[] = {
@@ -294,7 +299,7 @@ void dc_node_metrics_csi(void *arg, const char *method, int grpc_status, uint64_
                           ns);
 }
 
-/* --- The page --- */
+/* --- The /metrics response --- */
 
 static enum phase phase_of(const struct dc_job *job)
 {
@@ -314,12 +319,12 @@ static enum phase phase_of(const struct dc_job *job)
     return phases[job->status.phase];
 }
 
-/* Waits for a second at most: metrics are wanted when the table hangs, too. */
+/* Gives up after a second, so that a stuck table does not hang the metrics request. */
 static bool lock_table_soon(struct dc_table *t)
 {
     struct timespec until;
 
-    clock_gettime(CLOCK_REALTIME, &until); /* which pthread_mutex_timedlock(3) goes by */
+    clock_gettime(CLOCK_REALTIME, &until); /* pthread_mutex_timedlock(3) uses this clock. */
     until.tv_sec++;
     return pthread_mutex_timedlock(&t->monitor.mutex, &until) == 0;
 }

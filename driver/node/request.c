@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/request.c - checks what StartFill and StartExport ask for, and turns it into the engine's and CSI's types. */
+/*
+ * node/request.c - checks what StartFill and StartExport ask for, and turns it into the
+ * engine's and CSI's types.
+ */
 #include "node/request.h"
 
 #include <stdlib.h>
@@ -80,7 +83,7 @@ static int registry_source(bool archive, const Decant__V1alpha1__RegistrySource 
     return 0;
 }
 
-/* HttpSource also carries the kinds that speak no HTTP: their schemes tell them apart. */
+/* Converts an HttpSource whose URL has a non-HTTP scheme, such as nbd://. */
 static int server_source(const Decant__V1alpha1__HttpSource *from, enum dc_source_kind kind,
                          struct dc_source_spec *ret, struct dc_err *err)
 {
@@ -92,7 +95,7 @@ static int server_source(const Decant__V1alpha1__HttpSource *from, enum dc_sourc
                                    .disk = or_null(from->disk)};
     if (dc_location_parse(ret, &location, err) != 0)
         return dc_wrap(err, "source.http.url");
-    /* What is on the node is for nobody who writes an Import. */
+    /* An Import must not give access to files or sockets on the node. */
     if (location.socket || !dc_source_has(ret, DC_TRAIT_NETWORK))
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "source.http.url refers to a file or socket on the node; expected a "
@@ -100,7 +103,10 @@ static int server_source(const Decant__V1alpha1__HttpSource *from, enum dc_sourc
     return 0;
 }
 
-/* Its path comes later, when it is attached; or its bytes, from where it is. */
+/*
+ * Creates the spec of a clone source. Its path or data stream is set once the volume is
+ * attached.
+ */
 static int volume_source(bool archive, enum dc_source_kind kind, struct dc_source_spec *ret,
                          struct dc_err *err)
 {
@@ -222,7 +228,10 @@ static int check_exact(const Decant__V1alpha1__Source *msg, bool archive, struct
     return 0;
 }
 
-/* With the NULL at its end; NULL: it is empty. *next has room for it, and moves on. */
+/*
+ * Copies `items` into the zeroed array at `*next`, and advances `*next` past the terminating
+ * NULL. Returns the copy, or NULL if `n` is 0.
+ */
 static const char *const *take_list(const char *const *items, size_t n, const char ***next)
 {
     const char **list = *next;
@@ -234,7 +243,10 @@ static const char *const *take_list(const char *const *items, size_t n, const ch
     return list;
 }
 
-/* The patterns go into one block with the headers, which takes the place of *lists. */
+/*
+ * Applies the file import options. Replaces `*lists` with one allocation that holds the headers
+ * and the include and exclude patterns.
+ */
 static int take_files(const Decant__V1alpha1__Source *msg, bool archive,
                       struct dc_source_spec *spec, const char ***lists, struct dc_err *err)
 {
@@ -259,7 +271,10 @@ static int take_files(const Decant__V1alpha1__Source *msg, bool archive,
     return 0;
 }
 
-/* Each is taken when it is its turn: node/fill/folders.h. */
+/*
+ * Validates the list of directories. Their sources are converted later: see
+ * node/fill/folders.h.
+ */
 static int folders_source(const Decant__V1alpha1__Source *msg, struct dc_source_spec *ret,
                           const char ***ret_headers, struct dc_err *err)
 {
@@ -325,7 +340,7 @@ int dc_request_source(const Decant__V1alpha1__Source *msg, Decant__V1alpha1__Con
     return is_files || has_overrides ? take_files(msg, archive, ret, ret_headers, err) : 0;
 }
 
-/* --- Checks of a fill --- */
+/* --- Validating a fill request --- */
 
 static int check_text(const char *field, const char *value, size_t max, struct dc_err *err)
 {
@@ -334,7 +349,7 @@ static int check_text(const char *field, const char *value, size_t max, struct d
     return 0;
 }
 
-/* which: "volume", or what of the source is one. */
+/* Validates a volume's CSI fields. `which` is its field name, for error messages. */
 static int check_driver(const char *which, const Decant__V1alpha1__Volume *v,
                         struct dc_err *err)
 {
@@ -342,7 +357,7 @@ static int check_driver(const char *which, const Decant__V1alpha1__Volume *v,
         check_text("volume_handle", v->volume_handle, DC_NODE_STR_MAX, err) != 0 ||
         check_text("pv_name", v->pv_name, DC_NODE_STR_MAX, err) != 0)
         return dc_wrap(err, "%s", which);
-    if (!dc_csi_name_ok(v->driver)) /* becomes a part of paths */
+    if (!dc_csi_name_ok(v->driver)) /* The name is used in file paths. */
         return dc_fail(err, DC_BAD_INPUT, 0, "%s.driver %s: not a CSI driver's name", which,
                        v->driver);
     return 0;
@@ -451,7 +466,10 @@ static int check_content(const Decant__V1alpha1__StartFillRequest *req, struct d
     return 0;
 }
 
-/* What the volume is like is checked when it comes. */
+/*
+ * Validates an `attach_later` request. The volume is validated when a later request supplies
+ * it.
+ */
 static int check_later(const Decant__V1alpha1__StartFillRequest *req, bool local,
                        struct dc_err *err)
 {
@@ -465,7 +483,7 @@ static int check_later(const Decant__V1alpha1__StartFillRequest *req, bool local
     return check_content(req, err);
 }
 
-/* id_field: its name in the request. */
+/* `id_field` is the field name of `id`, for error messages. */
 static int check_identity(const char *id_field, const char *id, int64_t generation,
                           const char *claim, struct dc_err *err)
 {
@@ -494,9 +512,9 @@ static int check_fill(const Decant__V1alpha1__StartFillRequest *req, bool local,
     return check_content(req, err);
 }
 
-/* --- Checks of an export --- */
+/* --- Validating an export request --- */
 
-/* NULL: it is served, or names none. */
+/* Returns the push destination, or NULL if the request has none. */
 static const Decant__V1alpha1__Destination *get_destination(
     const Decant__V1alpha1__StartExportRequest *req)
 {
@@ -541,9 +559,12 @@ static int check_export(const Decant__V1alpha1__StartExportRequest *req, bool lo
     return 0;
 }
 
-/* --- What is kept --- */
+/* --- Copying and converting a request --- */
 
-/* The only way to copy a message: over its bytes, which have secrets. NULL: out of memory. */
+/*
+ * Copies a message by packing and unpacking it, since protobuf-c has no copy function. Wipes
+ * the packed bytes, which contain secrets. Returns NULL if out of memory.
+ */
 static void *copy_message(const ProtobufCMessage *msg)
 {
     size_t len = protobuf_c_message_get_packed_size(msg);
@@ -557,7 +578,9 @@ static void *copy_message(const ProtobufCMessage *msg)
     return copy;
 }
 
-/* The maps have entries of a type each, all {base, key, value}. */
+/*
+ * Converts a protobuf map to struct dc_kvs. A macro, because each map has its own entry type.
+ */
 #define TAKE_PAIRS(list, next, n, entries)                                        \
     do {                                                                          \
         (list) = (struct dc_kvs){(next), (unsigned)(n)};                          \
@@ -565,7 +588,7 @@ static void *copy_message(const ProtobufCMessage *msg)
             *(next)++ = (struct dc_kv){(entries)[i_]->key, (entries)[i_]->value}; \
     } while (0)
 
-/* *ret_pairs: what the maps point to. */
+/* Converts a Volume message. `*ret_pairs` holds the map entries, and the caller frees it. */
 static int take_volume(const Decant__V1alpha1__Volume *v, struct dc_csi_volume *ret,
                        struct dc_kv **ret_pairs, struct dc_err *err)
 {
@@ -610,7 +633,7 @@ static void take_login(struct dc_login *to, const Decant__V1alpha1__HttpSource *
                                 http->login_expires};
 }
 
-/* source has passed dc_request_source(). */
+/* `source` must have passed dc_request_source(). */
 static void take_source_logins(struct dc_request *r, const Decant__V1alpha1__Source *source)
 {
     const size_t n_folders = source->files ? source->files->n_folders : 0;

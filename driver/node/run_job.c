@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/run_job.c - one job (a fill, an export, the source of a clone) from its turn to its end, on a thread of its own.
+ * node/run_job.c - runs one job (a fill, an export or a clone source) on its own thread.
  *
- *   stage, publish -> fill, serve or push -> unpublish, unstage -> journal removed
+ *   stage, publish -> fill, serve or push -> unpublish, unstage -> remove the journal record
  *
- * Each CSI call is in the journal before it is made, so that after a crash what may have happened
- * is undone, and no more.
+ * Each CSI call is journalled before it is made, so that crash recovery undoes exactly the
+ * steps that may have happened.
  *
- * The thread blocks in CSI calls and else sleeps. The volume counts as written until the journal's
- * record is gone, so nobody else can begin with it while anything of ours may still be attached:
- * a detach that fails is tried again until it succeeds or the agent stops, and then the next agent
+ * The thread blocks in CSI calls and otherwise sleeps. The volume counts as in use until its
+ * journal record is removed, so no other job can start on it while it may still be attached. A
+ * failed detach is retried until it succeeds or the agent stops. In that case the next agent
  * finds the record.
  *
- * How far the fill is stays behind when another try may go on from there: after a failure that may
- * pass, when the agent stops, when a newer generation takes over, and when the agent is killed.
+ * The fill's progress is kept whenever another attempt could resume: after a temporary failure,
+ * when the agent stops or is killed, and when a newer generation takes over.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -37,8 +37,8 @@ struct job_run {
     struct dc_csi_node *node;
     struct dc_csi_attach_state attach_state;
     struct dc_source_volume source_volume;
-    int device;      /* held open while the fill runs, or -1 */
-    bool journalled; /* there may be a record                */
+    int device;      /* The block device, held open during the fill, or -1. */
+    bool journalled; /* A journal record may exist. */
 };
 
 static const char *format_decimal(char text[24], uint64_t n)
@@ -100,7 +100,7 @@ static int check_cancelled(const struct job_run *r, struct dc_err *err)
 static int write_first(struct job_run *r, struct dc_err *err)
 {
     const struct dc_journal_record *rec = &r->job->record;
-    struct dc_err ignored = {0}; /* nothing is attached: a record that stays does no harm */
+    struct dc_err ignored = {0}; /* Nothing is attached, so a leftover record is harmless. */
 
     if (dc_journal_save(r->agent->state_dir, rec, err) != 0) {
         (void)dc_journal_remove(r->agent->state_dir, rec->fill_id, &ignored);
@@ -127,7 +127,7 @@ static int driver_open(struct job_run *r, bool *ret_new, struct dc_err *err)
     return dc_driver_cache_take(r->agent, rec->fill_id, rec->driver, &r->node, ret_new, err);
 }
 
-/* Whatever it says is for people; the volume is looked for by its own id. */
+/* Logs the driver's NodeGetInfo response. This is only diagnostic, so errors are ignored. */
 static void log_driver(const struct job_run *r)
 {
     const struct dc_journal_record *rec = &r->job->record;
@@ -158,7 +158,7 @@ static int write_volume(struct job_run *r, struct dc_err *err)
     return dc_source_volume_check(&r->source_volume, err);
 }
 
-/* All volumes of the job are attached. */
+/* Fills, serves or pushes, once all volumes of the job are attached. */
 static int do_work(struct job_run *r, struct dc_err *err)
 {
     if (r->job->kind == DC_JOB_FILL)
@@ -170,7 +170,7 @@ static int do_work(struct job_run *r, struct dc_err *err)
     return dc_export_push(r->agent, r->job, r->req, &r->source_volume, err);
 }
 
-/* Of a job that fills none. */
+/* Attaches the volume of a job that only reads. */
 static int attach_source(struct job_run *r, struct dc_err *err)
 {
     if (write_first(r, err) != 0)
@@ -208,8 +208,8 @@ static int attach_volumes(struct job_run *r, struct dc_err *err)
                    ? dc_source_volume_open_local(&r->source_volume, r->job, source, err)
                    : 0;
     /*
-     * What a driver refuses it may accept a moment later, when its backend is up or somebody has set it
-     * right: kubelet tries for ever, whatever the answer is.
+     * Treat every attach error as retryable, as kubelet does. The driver may succeed once its
+     * backend is up or its configuration is fixed.
      */
     if ((r->job->kind == DC_JOB_FILL ? attach_for_fill : attach_source)(r, err) != 0)
         return dc_err_set_remedy(err, DC_REMEDY_RETRY);
@@ -220,12 +220,15 @@ static int attach_and_work(struct job_run *r, struct dc_err *err)
 {
     if (check_cancelled(r, err) != 0)
         return -1;
-    if (r->job->later) /* it would wait without a turn */
+    if (r->job->later) /* A job without a volume gets here only if it could not be parked. */
         return dc_fail(err, DC_NO_MEMORY, 0, "no memory to wait for an upload");
     return attach_volumes(r, err) == 0 ? do_work(r, err) : -1;
 }
 
-/* A driver that was restarted may be elsewhere, or be another: look for it again each time. */
+/*
+ * Makes one attempt to detach. Drops the connection on failure, because a restarted driver may
+ * have a different socket or capabilities.
+ */
 static int detach_once(struct job_run *r, struct dc_err *err)
 {
     const struct dc_journal_record *rec = &r->job->record;
@@ -244,7 +247,7 @@ static int detach_once(struct job_run *r, struct dc_err *err)
     return dc_journal_remove(r->agent->state_dir, rec->fill_id, err);
 }
 
-/* Sleep, but not while the agent wants to stop. */
+/* Sleeps for `ms`, or until the agent begins to stop. */
 static void sleep_unless_stopping(struct dc_table *t, uint32_t ms)
 {
     uint64_t until = dc_clock_ns() + ms * DC_NS_PER_MS;
@@ -255,7 +258,10 @@ static void sleep_unless_stopping(struct dc_table *t, uint32_t ms)
     dc_monitor_unlock(&t->monitor);
 }
 
-/* False: the agent stops first; the record stays for the next one. */
+/*
+ * Retries detaching until it succeeds. Returns false if the agent stops first, leaving the
+ * journal record for the next start.
+ */
 static bool detach_volumes(struct job_run *r)
 {
     struct dc_table *t = r->agent->table;
@@ -278,18 +284,22 @@ static bool detach_volumes(struct job_run *r)
     }
 }
 
-/* No other try of this fill can go on where this one ended. A newer one takes over what is fenced. */
+/*
+ * Returns true if no later attempt can resume after this error, so that saved progress should
+ * be removed. A fenced fill is resumed by its newer generation.
+ */
 static bool is_final(const struct dc_err *err)
 {
     if (err->kind == DC_OK || err->kind == DC_CANCELLED || err->kind == DC_FENCED ||
         err->kind == DC_EXISTS)
-        return false; /* the engine has cleared up; who cancels it for good says so */
+        /* The engine cleans up after a success, and CancelFill after a cancellation. */
+        return false;
     return !dc_err_is_temporary(err) || err->kind == DC_CHANGED;
 }
 
 /*
- * What a next agent tells of this fill, should nobody have asked for it until then. What the stop
- * of this one has ended goes on there.
+ * Records the outcome, so that it can be reported after a restart. Skips jobs interrupted by a
+ * shutdown, which will resume.
  */
 static void write_end(const struct job_run *r, const struct dc_err *err)
 {
@@ -303,7 +313,7 @@ static void write_end(const struct job_run *r, const struct dc_err *err)
                    NULL);
 }
 
-/* Only detach: without memory it is tried again until there is some. */
+/* Prepares a recovered job for detaching. Retries for as long as allocation fails. */
 static void begin_detach(struct job_run *r)
 {
     struct dc_err err = {0};
@@ -316,8 +326,9 @@ static void begin_detach(struct job_run *r)
 }
 
 /*
- * Nothing of it is left on the node, and all can be done again. True: it waits, and r->req is gone. One that was
- * begun for a sender ends, as others need its volume's place.
+ * Lets a detached upload job wait for the next upload. Returns true if the job was parked, and
+ * the table then owns `r->req`. A job that was started on demand for one client ends instead,
+ * to free its attachment slot on the node.
  */
 static bool park_job(struct job_run *r, struct dc_job **ret, struct dc_err *err)
 {
@@ -345,9 +356,12 @@ static struct dc_job *job_run(struct job_run *r)
     log_begin(r);
     if (r->req) {
         if (dc_source_volume_begin(&r->source_volume, r->agent, r->job, &err) == 0)
-            (void)attach_and_work(r, &err); /* err says all */
+            (void)attach_and_work(r, &err); /* The result is in `err`. */
         dc_jobs_give_back(r->agent, &r->job->memory, 0);
-        /* The storage behind the volume is full, which is no matter of its size: room may be made. */
+        /*
+         * The backing storage is full, regardless of the volume's size. Retry, because space
+         * may be freed.
+         */
         if (dc_err_is_full(&err))
             (void)dc_err_set_remedy(&err, DC_REMEDY_RETRY);
         if (is_final(&err))

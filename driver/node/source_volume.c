@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/source_volume.c - attaches a volume for reading, once for all jobs that read it, and notices when somebody writes it. */
+/*
+ * node/source_volume.c - attaches a volume once for all jobs that read it, and detects writes
+ * to it.
+ */
 #include "node/source_volume.h"
 
 #include <dirent.h>
@@ -24,10 +27,10 @@
 
 struct dc_source_volume_use {
     char driver[DC_NODE_STR_MAX], volume_id[DC_NODE_STR_MAX];
-    unsigned jobs; /* that name it */
-    unsigned up;   /* of these may have it staged */
-    bool replayed; /* its journal, for one of these */
-    bool busy;     /* a call is being made for it */
+    unsigned jobs; /* Number of jobs that use the volume. */
+    unsigned up;   /* Number of jobs that may have it staged. */
+    bool replayed; /* One of the jobs has replayed the file system's journal. */
+    bool busy;     /* A CSI call for the volume is in progress. */
     struct dc_source_volume_use *next;
 };
 
@@ -42,9 +45,12 @@ void dc_source_volumes_done(struct dc_source_volumes *o)
     dc_monitor_done(&o->monitor);
 }
 
-/* --- Who has it --- */
+/* --- Sharing a volume between jobs --- */
 
-/* Under the lock. NULL: no memory. */
+/*
+ * Finds or creates the volume's entry. Returns NULL if out of memory. The caller holds the
+ * monitor.
+ */
 static struct dc_source_volume_use *use_of(struct dc_source_volumes *all,
                                            const struct dc_journal_source *rec)
 {
@@ -75,7 +81,10 @@ static void use_lock(struct dc_source_volume *o)
     dc_monitor_unlock(&all->monitor);
 }
 
-/* up: whether it may be staged for this job from now on. */
+/*
+ * Lets other jobs make CSI calls again. `up` tells whether the volume may be staged for this
+ * job.
+ */
 static void use_unlock(struct dc_source_volume *o, bool up)
 {
     struct dc_source_volumes *all = &o->agent->source_volumes;
@@ -108,7 +117,8 @@ int dc_source_volume_begin(struct dc_source_volume *o, struct dc_agent *agent,
         .agent = agent, .job = job, .use = use, .device = -1, .written = UINT64_MAX};
     o->attach_state.reach = rec->reach;
     use_lock(o);
-    use_unlock(o, dc_csi_needs_driver(&rec->reach)); /* of before a crash */
+    /* A recovered job may have the volume staged from before a crash. */
+    use_unlock(o, dc_csi_needs_driver(&rec->reach));
     return 0;
 }
 
@@ -120,7 +130,7 @@ void dc_source_volume_end(struct dc_source_volume *o)
     if (!all)
         return;
     dc_monitor_lock(&all->monitor);
-    if (o->up) /* the agent stops before it could be detached */
+    if (o->up) /* The agent is stopping with the volume still attached. */
         o->use->up--;
     if (--o->use->jobs == 0) {
         struct dc_source_volume_use **at = &all->first;
@@ -135,7 +145,7 @@ void dc_source_volume_end(struct dc_source_volume *o)
     *o = (struct dc_source_volume){.device = -1};
 }
 
-/* --- Up and down --- */
+/* --- Attaching and detaching --- */
 
 static int write_down(void *arg, const struct dc_csi_reach *reach, struct dc_err *err)
 {
@@ -154,7 +164,10 @@ static int driver_open(struct dc_source_volume *o, struct dc_err *err)
                                 &ignored, err);
 }
 
-/* Documentation/block/stat.rst: the seventh number, in sectors of 512 bytes. */
+/*
+ * Parses the seventh field, the count of 512-byte sectors written. See
+ * Documentation/block/stat.rst in Linux.
+ */
 static bool parse_written(const char *line, uint64_t *ret)
 {
     char word[24];
@@ -254,12 +267,12 @@ int dc_source_volume_detach(struct dc_source_volume *o, struct dc_err *err)
     use_unlock(o, rc != 0 && o->up);
     if (rc == 0)
         return 0;
-    dc_csi_node_free(o->node); /* it may be elsewhere, or another, the next time */
+    dc_csi_node_free(o->node); /* Discover the driver again, in case it restarted. */
     o->node = NULL;
     return -1;
 }
 
-/* --- A disk in a file system --- */
+/* --- Finding disk.img --- */
 
 static int no_disk(const char *what, const char *name, struct dc_err *err)
 {

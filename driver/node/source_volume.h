@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/source_volume.h - the volume that a job reads: the source of a clone, or what is exported.
+ * node/source_volume.h - the volume that a clone or an export reads.
  *
- * Several fills may copy one volume at once. A driver stages it once and publishes it for each, so
- * calls for one volume come one after the other, and it is unstaged with the last of them.
+ * Several jobs may read one volume at once. The CSI driver stages it once and publishes it for
+ * each job. CSI calls for one volume are therefore serialised, and the last job unstages it.
  */
 #pragma once
 #include <stdint.h>
@@ -16,43 +16,52 @@ struct dc_job;
 struct dc_source_volume_use;
 
 struct dc_source_volumes {
-    struct dc_monitor monitor; /* no other is taken under it */
+    struct dc_monitor monitor; /* No other lock is taken while this one is held. */
     struct dc_source_volume_use *first;
 };
 void dc_source_volumes_init(struct dc_source_volumes *o);
-void dc_source_volumes_done(struct dc_source_volumes *o); /* no fill may run any more */
+void dc_source_volumes_done(struct dc_source_volumes *o); /* Call after all jobs have ended. */
 
-/* Of one job, whose thread alone uses it. Zeroed: it copies none. */
+/* One job's source volume, used only by the job's thread. Zeroed if the job has none. */
 struct dc_source_volume {
     struct dc_agent *agent;
     struct dc_job *job;
     struct dc_source_volume_use *use;
     struct dc_csi_node *node;
     struct dc_csi_attach_state attach_state;
-    int device; /* held open, or -1 */
-    bool up;    /* it may be staged for this job */
-    uint64_t
-        written; /* sectors of the device that anybody has written; UINT64_MAX: not known */
+    int device; /* The open block device, or -1. */
+    bool up;    /* The volume may be staged for this job. */
+    /* The device's count of written sectors when it was attached, or UINT64_MAX if unknown. */
+    uint64_t written;
 };
 
-/* A job begins whose record names a source volume, also one that only detaches. DC_NO_MEMORY. */
+/*
+ * Registers the job as a user of its source volume, if it has one. Jobs that only detach need
+ * this too. Fails with DC_NO_MEMORY.
+ */
 int dc_source_volume_begin(struct dc_source_volume *o, struct dc_agent *agent,
                            struct dc_job *job, struct dc_err *err);
-/* The job's record must be written down already; what happens is added to it. */
+/*
+ * Attaches the volume, and adds each step to the job's journal record, which must already be
+ * saved.
+ */
 int dc_source_volume_attach(struct dc_source_volume *o, const struct dc_csi_volume *volume,
                             struct dc_err *err);
-/* In place of both, of a worker: it is attached already, and nobody has to detach it. */
+/*
+ * Opens a worker pod's source volume, which kubelet attaches and detaches. Replaces
+ * dc_source_volume_begin() and dc_source_volume_attach().
+ */
 int dc_source_volume_open_local(struct dc_source_volume *o, struct dc_job *job,
                                 const struct dc_csi_volume *volume, struct dc_err *err);
-/* DC_CHANGED when somebody has written the device since it was attached. */
+/* Fails with DC_CHANGED if the device was written after it was attached. */
 int dc_source_volume_check(const struct dc_source_volume *o, struct dc_err *err);
-/* May be repeated, also when nothing was attached, or begun. */
+/* Detaches the volume. Safe to repeat, and to call if nothing was attached or registered. */
 int dc_source_volume_detach(struct dc_source_volume *o, struct dc_err *err);
-/* After the last of these. */
+/* Unregisters the job and releases the resources in `o`. Call this last. */
 void dc_source_volume_end(struct dc_source_volume *o);
 
 /*
- * A file system's only file, disk.img: *ret is its path, made with malloc(). DC_UNSUPPORTED: there
- * is another one, or none.
+ * Returns the path of disk.img in `dir`, which the caller frees. Fails with DC_UNSUPPORTED if
+ * that file is missing or is not the only one.
  */
 int dc_source_volume_find_disk(const char *dir, char **ret, struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/volume.c - the attached volume itself: what kind it is, and that it is ours alone. */
+/* node/volume.c - inspects and locks an attached volume. */
 #include "node/volume.h"
 
 #include <errno.h>
@@ -53,11 +53,15 @@ int dc_volume_lock(const char *dir, int *ret, struct dc_err *err)
                        "the file system at %s is locked by another transfer, possibly on a "
                        "node that was lost; a file server keeps such a lock for a few minutes",
                        dir);
-    *ret = dc_steal_fd(&fd); /* a file system without locks has one node's fills at most */
+    /* Ignore missing flock(2) support: such a file system is filled from one node at most. */
+    *ret = dc_steal_fd(&fd);
     return 0;
 }
 
-/* Drivers round a claim up to whole GiB. A dataset of ZFS shrinks to what it holds when its pool is full. */
+/*
+ * The size comparison is loose: drivers round up to whole GiB, and a ZFS dataset shrinks to its
+ * used space when its pool is full.
+ */
 void dc_volume_blame_size(int lock, uint64_t capacity, struct dc_err *err)
 {
     struct statvfs fs;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/witness.c - decant-witness TASK PATH SEED: looks at a volume from an ordinary pod, for
- * `decant doctor --storage-class`. What it finds is the pod's termination message.
+ * node/witness.c - decant-witness TASK PATH SEED: checks a volume from an ordinary pod, for
+ * `decant doctor --storage-class`. The result becomes the pod's termination message.
  *
- * Exit status 0: as expected; 1: the content is not; 2: it could not be told; 3: the pod has no
- * permission to open PATH.
+ * Exits with 0 on success, 1 if the content is wrong, 2 if it could not be checked, and 3 if
+ * the pod has no permission to open PATH.
  *
- * `decant-witness wait` does nothing until it is killed: it is the program of a guard pod.
+ * `decant-witness wait` sleeps until it is killed. Guard pods run it.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -31,7 +31,10 @@
 
 enum { OWNER = 4711, MODE = 0660, MODIFIED_S = 1000000000 };
 
-/* As include/uapi/linux/posix_acl_xattr.h: a version, then tag, permissions and id of each. */
+/*
+ * An ACL in the format of include/uapi/linux/posix_acl_xattr.h: a version, then the tag,
+ * permissions and ID of each entry.
+ */
 static const uint8_t acl[] = {
     2,    0, 0, 0,                     /* version */
     0x01, 0, 6, 0, 255, 255, 255, 255, /* user::rw- */
@@ -42,9 +45,9 @@ static const uint8_t acl[] = {
 };
 
 struct witness {
-    int fd; /* the device, the disk or the volume's top directory */
+    int fd; /* The block device, the disk image or the volume's root directory. */
     uint64_t seed;
-    char lacking[128]; /* the kinds of metadata that the tree does not have */
+    char lacking[128]; /* Comma-separated kinds of metadata that were not preserved. */
     struct dc_err err;
 };
 
@@ -120,7 +123,9 @@ static int check_tree(struct witness *w)
     return dc_pattern_compare(fd, w->seed, DC_PATTERN_BYTES, &w->err);
 }
 
-/* What the storage refuses of these is no error: check_tree() lists it. */
+/*
+ * Ignores errors, because check_tree() reports the metadata that the storage does not support.
+ */
 static void add_metadata(int dir, int fd)
 {
     const struct timespec times[2] = {{.tv_sec = MODIFIED_S}, {.tv_sec = MODIFIED_S}};

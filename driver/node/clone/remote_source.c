@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/clone/remote_source.c - reads the source of a clone from another node's agent, and passes it to the engine. */
+/*
+ * node/clone/remote_source.c - reads the source of a clone from another node's agent, and
+ * passes it to the engine.
+ */
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -16,28 +19,30 @@
 #include "rpc/transfer.h"
 #include "source/push_source.h"
 
-/* The name in the certificates of agents; a worker has one of its own. */
+/* The name in node agents' certificates. Worker pods have individual names. */
 #define AGENT "decant-node"
 
-/* Of what has come and the disk has not taken yet. */
+/* Size of the buffer for data that was received but not yet written. */
 #define BUFFER_BYTES (2u << 20)
-/* How long an agent may be away before this try is given up, and how often it is asked. */
+/* How long and how often to retry an unreachable agent before the attempt fails. */
 #define AWAY_NS  (10 * DC_NS_PER_S)
 #define AGAIN_NS (200 * DC_NS_PER_MS)
 #define IDLE_NS  (10 * DC_NS_PER_MS)
 #define READY_MS 200u
-/* Calls on their way at once: one is read and encrypted there, one travels, one is decrypted here. */
+/*
+ * Number of calls in flight: one being read and encrypted, one in transit, one being decrypted.
+ */
 #define AHEAD 3
 
 typedef Decant__V1alpha1__ReadVolumeResponse response;
 
-/* A call of ReadVolume. Under the source's monitor. */
+/* One ReadVolume call. Protected by the source's monitor. */
 struct read_call {
     struct dc_remote_source *source;
     bool runs;
     struct dc_rpc_async *rpc;
     struct dc_err err;
-    response *got; /* once it has ended; NULL: nothing */
+    response *got; /* The response once the call has ended, or NULL. */
 };
 
 struct dc_remote_source {
@@ -56,12 +61,12 @@ struct dc_remote_source {
 
 static void sleep_ns(uint64_t ns)
 {
-    const struct timespec ts = {.tv_nsec = (long)ns}; /* less than a second */
+    const struct timespec ts = {.tv_nsec = (long)ns}; /* `ns` is below one second. */
 
     (void)nanosleep(&ts, NULL);
 }
 
-/* --- One answer --- */
+/* --- ReadVolume calls --- */
 
 static void on_answer(void *arg, ProtobufCMessage *msg)
 {
@@ -82,7 +87,7 @@ static void on_call_done(void *arg, const struct dc_err *err)
     dc_monitor_unlock(monitor);
 }
 
-/* Does nothing if c is in use. offset NULL: asks for whatever comes next. */
+/* Starts a ReadVolume call unless `c` is in use. A NULL `offset` requests the next range. */
 static void start_call(struct dc_remote_source *r, struct read_call *c, const uint64_t *offset)
 {
     const struct dc_rpc_events events = {.message = on_answer,
@@ -118,7 +123,10 @@ static bool are_calls_unwanted(struct dc_remote_source *r)
            dc_job_cancelled(r->agent->table, r->job);
 }
 
-/* Under the lock. Waits briefly for a call to end, and cancels them all if they are unwanted. */
+/*
+ * Waits briefly for a call to end, and cancels all calls if they are no longer needed. The
+ * caller holds the monitor.
+ */
 static void await_calls(struct dc_remote_source *r)
 {
     if (dc_monitor_wait_until(&r->monitor, dc_clock_ns() + AGAIN_NS))
@@ -130,7 +138,7 @@ static void await_calls(struct dc_remote_source *r)
     dc_monitor_lock(&r->monitor);
 }
 
-/* No other call may be running. */
+/* Reads the range at `offset` synchronously. No other call may be running. */
 static int request_range(struct dc_remote_source *r, uint64_t offset, response **ret,
                          struct dc_err *err)
 {
@@ -149,7 +157,7 @@ static int request_range(struct dc_remote_source *r, uint64_t offset, response *
                               : -1;
 }
 
-/* The agent may be about to come back; anything else that it says is its answer. */
+/* Returns true if the error means that the remote agent is temporarily unreachable or busy. */
 static bool is_away(const struct dc_err *err)
 {
     return err->kind == DC_UNAVAILABLE || err->kind == DC_TIMEOUT || err->kind == DC_BUSY;
@@ -165,7 +173,10 @@ static bool given_up(struct dc_remote_source *r)
            dc_job_cancelled(r->agent->table, r->job);
 }
 
-/* Until it is attached there, and through a short absence of that agent. NULL: failed. */
+/*
+ * Reads at `offset`, retrying while the remote volume is being attached or its agent is briefly
+ * unreachable. Returns NULL on failure.
+ */
 static response *ask_until(struct dc_remote_source *r, uint64_t offset, struct dc_err *err)
 {
     uint64_t heard = dc_clock_ns();
@@ -178,7 +189,7 @@ static response *ask_until(struct dc_remote_source *r, uint64_t offset, struct d
         if (got) {
             protobuf_c_message_free_unpacked(&got->base, NULL);
             heard = dc_clock_ns();
-            continue; /* that agent has waited with its answer */
+            continue; /* The server has already waited, so retry immediately. */
         }
         if (!is_away(err) || dc_clock_ns() - heard > AWAY_NS) {
             (void)dc_wrap(err, "read the volume from the agent on its node");
@@ -191,9 +202,9 @@ static response *ask_until(struct dc_remote_source *r, uint64_t offset, struct d
     return NULL;
 }
 
-/* --- Answers that are asked for ahead. If one fails, the call by offset in its place says why. --- */
+/* --- Read-ahead. A failed call is repeated by offset, which reports the error. --- */
 
-/* Under the lock. */
+/* Takes the completed response for `offset`, if any. The caller holds the monitor. */
 static response *find_ahead(struct dc_remote_source *r, uint64_t offset, bool *ret_runs)
 {
     *ret_runs = false;
@@ -205,7 +216,10 @@ static response *find_ahead(struct dc_remote_source *r, uint64_t offset, bool *r
     return NULL;
 }
 
-/* Waits for them: one that was only cancelled could still move the other agent on. */
+/*
+ * Waits for all read-ahead calls and discards their responses. Cancelling is not enough: a
+ * cancelled call could still advance the server's position.
+ */
 static void drop_ahead(struct dc_remote_source *r)
 {
     dc_monitor_lock(&r->monitor);
@@ -218,7 +232,10 @@ static void drop_ahead(struct dc_remote_source *r)
     dc_monitor_unlock(&r->monitor);
 }
 
-/* NULL: none begins there, and all are dropped. */
+/*
+ * Returns the read-ahead response for `offset`. If there is none, discards the others and
+ * returns NULL.
+ */
 static response *take_ahead(struct dc_remote_source *r, uint64_t offset)
 {
     response *got;
@@ -233,7 +250,7 @@ static response *take_ahead(struct dc_remote_source *r, uint64_t offset)
     return got;
 }
 
-/* --- The thread --- */
+/* --- Reader thread --- */
 
 static int check_same(const struct dc_remote_source *r, const response *got, struct dc_err *err)
 {
@@ -242,7 +259,7 @@ static int check_same(const struct dc_remote_source *r, const response *got, str
     return dc_fail(err, DC_CHANGED, 0, "the source volume was replaced during the copy");
 }
 
-/* Data behind the zeros, for as long as it is still wanted there. */
+/* Feeds `data` to the push source. Stops early if the engine seeks or closes the source. */
 static int put_data(struct dc_remote_source *r, uint64_t offset,
                     const ProtobufCBinaryData *data, struct dc_err *err)
 {
@@ -260,7 +277,10 @@ static int put_data(struct dc_remote_source *r, uint64_t offset,
     return 0;
 }
 
-/* A fill that seeks meanwhile wants another byte than this: that is no failure. */
+/*
+ * Feeds one response to the push source. The engine may seek meanwhile, which the caller does
+ * not treat as a failure.
+ */
 static int put_range(struct dc_remote_source *r, uint64_t offset, const response *got,
                      struct dc_err *err)
 {
@@ -290,7 +310,7 @@ static int copy_range(struct dc_remote_source *r, uint64_t offset, struct dc_err
     protobuf_c_message_free_unpacked(&got->base, NULL);
     if (rc == 0 || err->kind != DC_PRECONDITION)
         return rc;
-    dc_err_clear(err); /* the fill has sought */
+    dc_err_clear(err); /* The engine has moved to another offset. */
     return 0;
 }
 

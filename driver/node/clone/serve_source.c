@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/clone/serve_source.c - ReadVolume: serves the source of a clone to the agent that fills it on another node. */
+/*
+ * node/clone/serve_source.c - ReadVolume: serves the source of a clone to the agent that fills
+ * it on another node.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -19,11 +22,11 @@
 
 /* How long one call waits until the volume is attached. */
 #define WAIT_MS 1000u
-/* How long one call looks for data: less than its caller waits. */
+/* How long one call may scan zeros for data. Shorter than the client's timeout. */
 #define LOOK_NS (DC_NS_PER_S / 2)
-/* How long one that follows others waits for them. */
+/* How long a read-ahead call waits for earlier calls to finish. */
 #define TURN_NS (5 * DC_NS_PER_S)
-/* Zeros are told apart in pieces of this size. */
+/* Granularity of zero detection. */
 #define PIECE   ((size_t)64 * 1024)
 #define IDLE_MS 60000u
 
@@ -31,14 +34,14 @@ struct dc_clone_source {
     struct dc_job *job;
     const struct dc_source_volume *source_volume;
     const struct dc_tree_opener *opener;
-    const char *dir;             /* of a tree; NULL: a device or disk */
-    struct dc_source *src;       /* of these                          */
-    struct dc_tree_stream *pack; /* of a tree, while it is read       */
-    uint64_t packed;             /* so much of it has been read       */
-    bool ended;                  /* ... and that is all               */
-    uint64_t answered;           /* where the last answer ended       */
-    struct dc_err failure;       /* nothing can be read any more      */
-    bool busy;                   /* under the lock: a call is at it   */
+    const char *dir;             /* Directory to serve, or NULL for a device or disk image. */
+    struct dc_source *src;       /* Reads the device or disk image. */
+    struct dc_tree_stream *pack; /* Archive stream of `dir`, while it is being read. */
+    uint64_t packed;             /* Bytes read from the archive. */
+    bool ended;                  /* The archive was read to its end. */
+    uint64_t answered;           /* End offset of the last response. */
+    struct dc_err failure;       /* Once set, every read fails with this error. */
+    bool busy;                   /* A call is reading. Protected by the list's monitor. */
     struct dc_clone_source *next;
 };
 
@@ -57,7 +60,7 @@ void dc_clone_sources_done(struct dc_clone_sources *all)
 
 static void no_wake(void *arg)
 {
-    (void)arg; /* a file never answers WAIT */
+    (void)arg; /* File sources never return DC_PULL_WAIT. */
 }
 
 static int open_disk(struct dc_clone_source *l, const struct dc_request *req,
@@ -85,7 +88,7 @@ static void add_source(struct dc_clone_sources *all, struct dc_clone_source *l)
     dc_monitor_unlock(&all->monitor);
 }
 
-/* No call finds it any more, or is at it. */
+/* Unlinks the source and waits until no call is using it. */
 static void remove_source(struct dc_clone_sources *all, struct dc_clone_source *l)
 {
     struct dc_clone_source **at = &all->first;
@@ -118,15 +121,18 @@ int dc_clone_source_serve(struct dc_agent *agent, struct dc_job *job,
     while (!dc_job_sleep(agent->table, job, IDLE_MS))
         continue;
     remove_source(&agent->clone_sources, &l);
-    (void)dc_tree_stream_end(l.pack, &ignored); /* nobody wants the rest */
+    (void)dc_tree_stream_end(l.pack, &ignored); /* Discard the unread part of the archive. */
     if (l.src)
         dc_stage_close(&l.src->st);
     return dc_fail(err, DC_CANCELLED, 0, "the volume is not served any more");
 }
 
-/* --- A call: of a device or disk --- */
+/* --- Reading a device or disk image --- */
 
-/* Data is put behind what there is; what comes behind it is for the next call. */
+/*
+ * Appends one piece to the response, which holds zeros followed by data. Returns DC_PULL_WAIT
+ * when the response is full or zeros follow the data.
+ */
 static enum dc_pull read_piece(struct dc_clone_source *l,
                                Decant__V1alpha1__ReadVolumeResponse *r, struct dc_err *err)
 {
@@ -167,7 +173,7 @@ static int read_disk(struct dc_clone_source *l, uint64_t offset,
     return -1;
 }
 
-/* --- ... and of a tree --- */
+/* --- Reading a directory tree --- */
 
 static int pack_end(struct dc_clone_source *l, struct dc_err *err)
 {
@@ -178,7 +184,7 @@ static int pack_end(struct dc_clone_source *l, struct dc_err *err)
                                               : dc_wrap(err, "read the volume that is copied");
 }
 
-/* An archive is read in order; its beginning may be read again. */
+/* Positions the archive stream, which can only continue or restart from offset 0. */
 static int pack_seek(struct dc_clone_source *l, uint64_t offset, struct dc_err *err)
 {
     struct dc_err ignored = {0};
@@ -215,14 +221,15 @@ static int read_tree(struct dc_clone_source *l, uint64_t offset,
         n = n < 0 ? 1 : n;
     }
     if (n == 0 && pack_end(l, err) != 0) {
-        l->failure = *err; /* or the next call would be told that the archive is complete */
+        /* Keep the error, or the next call would report the archive as complete. */
+        l->failure = *err;
         return -1;
     }
     r->last = l->ended;
     return 0;
 }
 
-/* --- ... and of either --- */
+/* --- ReadVolume --- */
 
 static int read_source(struct dc_clone_source *l, uint64_t offset,
                        Decant__V1alpha1__ReadVolumeResponse *r, struct dc_err *err)
@@ -242,7 +249,7 @@ static int read_source(struct dc_clone_source *l, uint64_t offset,
     return r->last ? dc_source_volume_check(l->source_volume, err) : 0;
 }
 
-/* Under the lock. */
+/* The caller holds `all->monitor`. */
 static struct dc_clone_source *find_source(const struct dc_clone_sources *all,
                                            const struct dc_job *job)
 {
@@ -253,7 +260,7 @@ static struct dc_clone_source *find_source(const struct dc_clone_sources *all,
     return l;
 }
 
-/* *ret NULL: it is not served yet. */
+/* Acquires the job's source for exclusive use. Sets `*ret` to NULL if it is not served yet. */
 static int take_source(struct dc_clone_sources *all, const struct dc_job *job, bool waits,
                        struct dc_clone_source **ret, struct dc_err *err)
 {
@@ -283,7 +290,7 @@ static void give_back_source(struct dc_clone_sources *all, struct dc_clone_sourc
     dc_monitor_unlock(&all->monitor);
 }
 
-/* Not for good: the controller serves it again with the next try. */
+/* Fails with a retryable error: the controller restarts the serving job on its next attempt. */
 static int fail_not_served(const char *fill_id, struct dc_err *err)
 {
     return dc_fail(err, DC_RESTARTED, 0,
@@ -292,7 +299,10 @@ static int fail_not_served(const char *fill_id, struct dc_err *err)
                    fill_id);
 }
 
-/* Whether the job is what is asked for and may yet serve; waits until it does. */
+/*
+ * Checks that the job matches the request and can still serve it. Waits briefly if the volume
+ * is being attached.
+ */
 static int await_source(struct dc_agent *agent, const struct dc_job *job,
                         const Decant__V1alpha1__ReadVolumeRequest *req, struct dc_err *err)
 {
@@ -313,8 +323,9 @@ static int await_source(struct dc_agent *agent, const struct dc_job *job,
         return fail_not_served(req->fill_id, err);
     if (v.err.kind != DC_OK && v.err.kind != DC_CANCELLED) {
         *err = v.err;
+        /* Blame the CSI driver, so that the reader does not take this for an invalid source. */
         if (dc_err_is_temporary(err) && !dc_err_retryable(err->kind))
-            err->kind = DC_DEVICE; /* the driver's word, not the reader's source */
+            err->kind = DC_DEVICE;
         return -1;
     }
     return v.phase > DECANT__V1ALPHA1__FILL_PHASE__WRITING ? fail_not_served(req->fill_id, err)
@@ -337,7 +348,10 @@ static int read_of(struct dc_agent *agent, const struct dc_job *job,
     return rc;
 }
 
-/* Before anything is told of it: is this certificate for this fill and generation? */
+/*
+ * Checks that the caller's certificate was issued for this fill and generation. Must run before
+ * anything about the fill is revealed.
+ */
 static int check_reader(struct dc_rpc_call *call,
                         const Decant__V1alpha1__ReadVolumeRequest *req, struct dc_err *err)
 {

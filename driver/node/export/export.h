@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/export/export.h - volumes of this node that leave the cluster.
+ * node/export/export.h - exports this node's volumes from the cluster.
  *
  *   serve:        StartExport -> attached -> ReadExport... -> CancelFill -> detached
  *   push, chain:  StartExport -> attached -> stored -> detached -> SUCCEEDED
  *
- * An export is a job with the journal, generations and restarts of a fill. It needs no turn.
+ * An export uses the same journal, generations and restart logic as a fill, but does not count
+ * against the limit on concurrent fills.
  */
 #pragma once
 #include "base/system/thread.h"
@@ -17,22 +18,26 @@ struct dc_request;
 struct dc_rpc_method;
 struct dc_served_export;
 
-/* Those that can be read just now. */
+/* The exports that are currently available for download. */
 struct dc_served_exports {
-    struct dc_monitor monitor; /* no other is taken under it */
+    struct dc_monitor monitor; /* No other lock is taken while this one is held. */
     struct dc_served_export *first;
 };
 void dc_served_exports_init(struct dc_served_exports *all);
-void dc_served_exports_done(struct dc_served_exports *all); /* no job runs any more */
+/* Call after all jobs have ended. */
+void dc_served_exports_done(struct dc_served_exports *all);
 
 /* The methods of decant.v1alpha1.Exports. */
 const struct dc_rpc_method *dc_export_methods(void);
 
-/* --- By the job's thread, with the volume attached --- */
+/* --- Called on the job's thread, with the volume attached --- */
 
-/* Fails always: DC_CANCELLED is the good end. */
+/*
+ * Serves downloads until the job is cancelled. Always returns -1, with DC_CANCELLED on a normal
+ * shutdown.
+ */
 int dc_export_serve(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
                     const struct dc_source_volume *volume, struct dc_err *err);
-/* 0: the server has all of it. */
+/* Uploads the volume to a bucket or registry. Returns 0 once the server has all of it. */
 int dc_export_push(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
                    const struct dc_source_volume *volume, struct dc_err *err);

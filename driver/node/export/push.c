@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/export/push.c - stores a volume of this node in a bucket or a container registry.
+ * node/export/push.c - uploads a volume to a bucket or a container registry.
  *
- * What another agent, or this one before it was restarted, has sent to a bucket is not sent again, unless it is encrypted.
+ * An interrupted upload to a bucket resumes, even on another agent, unless it is encrypted.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -23,10 +23,10 @@
 #include "push/push.h"
 #include "push/task.h"
 
-/* Pushes of one agent at once, and what each may have: an agent has little memory. */
+/* Concurrent pushes per agent, and buffer memory per push. Agents have little memory. */
 #define PUSHES_MAX 2u
 #define MEMORY     (32 * DC_MIB)
-/* Its child, its compressors, and the index of a chain. */
+/* Extra memory per push, for its child process, compressors and incremental backup index. */
 #define MEMORY_BESIDE (48 * DC_MIB)
 #define MAX_TRIES     10u
 
@@ -86,7 +86,7 @@ static void on_progress(void *arg, const struct dc_push_progress *now)
     dc_job_export_progress(p->agent->table, p->job, to);
 }
 
-/* --- One at a time, or two --- */
+/* --- Limiting concurrent pushes --- */
 
 static int take_turn(struct push_run *p, struct dc_err *err)
 {
@@ -141,7 +141,8 @@ static int run_push(struct push_run *p, const struct dc_request *req, struct dc_
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "format %s: a container image has a raw or qcow2 disk", format);
     spec.disk_name = spec.format == DC_EXPORT_RAW ? "disk.img" : "disk.qcow2";
-    if (image || spec.format == DC_EXPORT_QCOW2) /* these hold a disk, and no files */
+    /* These formats can hold a disk, but not a directory tree. */
+    if (image || spec.format == DC_EXPORT_QCOW2)
         spec.content = DC_PUSH_IMAGE;
     if (!image)
         spec.lock = dc_export_lock_of(

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/export/serve.c - volumes that people download through decant-gateway: the job, and ReadExport.
+ * node/export/serve.c - serves volumes that users download through decant-gateway.
  *
- * Any number of calls read one at once. The job's thread meanwhile reads the disk once itself: for its digest, and
- * to know where its data are.
+ * Any number of ReadExport calls can read an export concurrently. Meanwhile, the job's thread
+ * scans the disk to compute its digest and map its data extents.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,7 +18,7 @@
 #include "node/agent.h"
 #include "node/export/export.h"
 
-/* How often it looks whether somebody writes the disk, or wants another digest. */
+/* Interval for checking whether the disk was modified or another digest is needed. */
 #define LOOK_MS 1000u
 
 struct dc_served_export {
@@ -27,12 +27,12 @@ struct dc_served_export {
     const struct dc_source_volume *volume;
     const Decant__V1alpha1__ServeExport *serve;
     struct dc_exported_disk exported;
-    char etag[DC_SHA256_HEX]; /* but for the format */
+    char etag[DC_SHA256_HEX]; /* Base of the ETag. Responses append the format. */
 
-    /* Under the monitor of all. */
-    char digest[DC_EXPORT_FORMATS][DC_DIGEST_TEXT]; /* "": not known yet         */
-    bool wanted[DC_EXPORT_FORMATS];                 /* somebody reads it, or may */
-    unsigned readers;                               /* calls that are at it      */
+    /* The following fields are protected by the monitor in struct dc_served_exports. */
+    char digest[DC_EXPORT_FORMATS][DC_DIGEST_TEXT]; /* Empty until computed. */
+    bool wanted[DC_EXPORT_FORMATS]; /* Formats whose digest should be computed. */
+    unsigned readers;               /* Number of calls using this export. */
     struct dc_served_export *next;
 };
 
@@ -47,7 +47,7 @@ void dc_served_exports_done(struct dc_served_exports *all)
     dc_monitor_done(&all->monitor);
 }
 
-/* --- Those that can be read --- */
+/* --- List of served exports --- */
 
 static void add_export(struct dc_served_exports *all, struct dc_served_export *e)
 {
@@ -57,7 +57,7 @@ static void add_export(struct dc_served_exports *all, struct dc_served_export *e
     dc_monitor_unlock(&all->monitor);
 }
 
-/* No call finds it any more, or is at it. */
+/* Unlinks the export and waits until no call is using it. */
 static void remove_export(struct dc_served_exports *all, const struct dc_served_export *e)
 {
     struct dc_served_export **at = &all->first;
@@ -71,7 +71,7 @@ static void remove_export(struct dc_served_exports *all, const struct dc_served_
     dc_monitor_unlock(&all->monitor);
 }
 
-/* To be read until it is given back; NULL: it cannot be, or not yet. */
+/* Returns the export, or NULL if it is not being served. Release it with give_back_export(). */
 static struct dc_served_export *take_export(struct dc_served_exports *all, const char *fill_id)
 {
     struct dc_served_export *e;
@@ -95,7 +95,7 @@ static void give_back_export(struct dc_served_exports *all, struct dc_served_exp
 
 /* --- The job --- */
 
-/* DC_CHANGED: somebody has written the disk since it was attached. */
+/* Fails with DC_CHANGED if the disk was modified after it was attached. */
 static int check_unchanged(const struct dc_served_export *e, struct dc_err *err)
 {
     if (dc_source_volume_check(e->volume, err) != 0)
@@ -121,7 +121,7 @@ static void report_state(const struct dc_served_export *e)
     dc_job_export_progress(e->agent->table, e->job, &now);
 }
 
-/* The next file whose digest is wanted; DC_EXPORT_FORMATS: none. */
+/* Returns the next format that needs a digest, or DC_EXPORT_FORMATS if there is none. */
 static enum dc_export_format find_wanted(struct dc_served_exports *all,
                                          const struct dc_served_export *e)
 {
@@ -163,7 +163,9 @@ static int serve_until_stopped(struct dc_served_export *e, struct dc_err *err)
     return err->kind != DC_OK ? -1 : dc_fail(err, DC_CANCELLED, 0, "the export has ended");
 }
 
-/* Another one for another export, or after anybody may have written the disk. */
+/*
+ * Computes an ETag that differs between exports and changes if the disk may have been modified.
+ */
 static int make_etag(struct dc_served_export *e, struct dc_err *err)
 {
     const struct dc_export_disk *disk = &e->exported.disk;
@@ -202,14 +204,14 @@ int dc_export_serve(struct dc_agent *agent, struct dc_job *job, const struct dc_
 
 /* --- ReadExport --- */
 
-/* Of data in one answer: half of what a message may have. */
+/* Maximum data bytes in one response: half of the gRPC message limit. */
 #define DATA_MAX (512u * 1024)
 
-#define DATA_FIELD 6u /* of ReadExportResponse */
+#define DATA_FIELD 6u /* Field number of ReadExportResponse.data. */
 
 #define DIGEST_PREFIX "sha256:"
 
-/* In the same time, whatever the two have in common. */
+/* Compares in constant time. */
 static bool is_same(const char *a, const char *b, size_t len)
 {
     unsigned char differs = 0;
@@ -231,7 +233,7 @@ static int check_token(const struct dc_served_export *e, const char *token, stru
     return dc_fail(err, DC_DENIED, 0, "the export has another token");
 }
 
-/* --- What is read --- */
+/* --- Reading a disk image or archive --- */
 
 struct export_read {
     struct dc_served_exports *all;
@@ -265,7 +267,7 @@ static int read_file(const struct export_read *a, Decant__V1alpha1__ReadExportRe
         return -1;
     r->zeros = p.zeros;
     r->data.len = p.len;
-    return check_unchanged(a->e, err); /* after it was read */
+    return check_unchanged(a->e, err); /* Catch modifications made during the read. */
 }
 
 static int read_piece(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
@@ -279,7 +281,7 @@ static int read_piece(const struct export_read *a, Decant__V1alpha1__ReadExportR
     if (dc_exported_read_piece(&a->e->exported, a->format, a->req->piece - 1, r->data.data,
                                &r->data.len, err) != 0)
         return -1;
-    return check_unchanged(a->e, err); /* after it was read */
+    return check_unchanged(a->e, err); /* Catch modifications made during the read. */
 }
 
 static int answer_file(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
@@ -302,7 +304,7 @@ static int answer_file(const struct export_read *a, Decant__V1alpha1__ReadExport
     return a->req->length > 0 ? read_file(a, r, err) : 0;
 }
 
-/* --- One file of a tree --- */
+/* --- Reading one file from a directory tree --- */
 
 static int answer_path(const struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
                        struct dc_err *err)
@@ -328,7 +330,7 @@ static int answer_path(const struct export_read *a, Decant__V1alpha1__ReadExport
     return r->etag ? check_unchanged(a->e, err) : dc_fail(err, DC_NO_MEMORY, 0, "an answer");
 }
 
-/* It may be attached yet, or there is none. */
+/* Succeeds if the export is still starting. Otherwise fails with DC_NOT_FOUND. */
 static int check_awaited(struct dc_agent *agent, const char *fill_id, struct dc_err *err)
 {
     struct dc_job *job = dc_table_find(agent->table, fill_id);
@@ -343,7 +345,9 @@ static int check_awaited(struct dc_agent *agent, const char *fill_id, struct dc_
     return dc_fail(err, DC_NOT_FOUND, 0, "no export %s on this node", fill_id);
 }
 
-/* Disks and trees have other files. */
+/*
+ * Checks that the requested format suits the volume's content (disk or files), then reads it.
+ */
 static int answer_kind(struct export_read *a, Decant__V1alpha1__ReadExportResponse *r,
                        struct dc_err *err)
 {

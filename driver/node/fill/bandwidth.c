@@ -4,9 +4,12 @@
 #include "net/width.h"
 #include "node/fill/fill.h"
 
-/* Fills that run at once are fewer: the rest of a longer list counts as without own limits. */
+/*
+ * Exceeds the number of concurrent fills. Any further downloads are left out of the
+ * calculation.
+ */
 #define MEMBERS_MAX 256
-/* Four for each of the 64 fills that may run. */
+/* Four connections for each of the 64 fills that may run. */
 #define CONNECTIONS_USUAL 256
 #define PUSH_SHARE        8
 
@@ -45,7 +48,7 @@ void dc_bandwidth_leave(struct dc_bandwidth *l, struct dc_bandwidth_share *m)
     pthread_mutex_unlock(&l->lock);
 }
 
-/* How many of them stay below level, and what they leave of the total. */
+/* Counts the limits in `own` that are below `level`, and subtracts them from `*left`. */
 static size_t below_of(uint64_t level, const uint64_t *own, size_t n, uint64_t *left)
 {
     size_t below = 0;
@@ -63,7 +66,7 @@ uint64_t dc_bandwidth_level(uint64_t total, const uint64_t *own, size_t n)
 {
     uint64_t level = total / DC_MAX(n, (size_t)1);
 
-    /* The level only rises, and with it the number of those below: n rounds at most. */
+    /* Each round raises the level past at least one more limit, so `n` rounds suffice. */
     for (size_t round = 0; round < n; round++) {
         uint64_t left = total;
         size_t below = below_of(level, own, n, &left);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/fill/content_sum.c - walks a tree, and adds up one record for each entry, so that their order does not count. */
+/*
+ * node/fill/content_sum.c - checksums a directory tree by adding up one hash per entry, so that
+ * the order of entries does not matter.
+ */
 #include "node/fill/content_sum.h"
 
 #include <endian.h>
@@ -26,9 +29,12 @@ struct walk {
     struct dc_sum sum;
 };
 
-/* Its path follows it, and the target of a link that. Sums are kept, so this is a stored format. */
+/*
+ * Hashed for each entry, followed by its path and any link target. Checksums are stored, so
+ * this layout must not change.
+ */
 struct record {
-    uint64_t kind, size, lo, hi; /* little-endian */
+    uint64_t kind, size, lo, hi; /* Little-endian. */
 };
 
 static int sum_file(const struct walk *w, const FTSENT *e, struct dc_sum *ret,
@@ -83,7 +89,8 @@ static int add_entry(struct walk *w, const FTSENT *e, struct dc_err *err)
     const struct record head = {htole64(e->fts_statp->st_mode & S_IFMT),
                                 htole64(is_file ? (uint64_t)e->fts_statp->st_size : 0),
                                 htole64(content.lo), htole64(content.hi)};
-    size_t len = sizeof head + strlen(path) + 1; /* fts counts a path in 16 bits */
+    /* The path fits in the buffer, because fts(3) stores its length in 16 bits. */
+    size_t len = sizeof head + strlen(path) + 1;
 
     memcpy(w->buf, &head, sizeof head);
     memcpy(w->buf + sizeof head, path, len - sizeof head);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/fill/fill.h - what the fills of an agent share, and what one needs beside its source. */
+/*
+ * node/fill/fill.h - resources for an agent's fills: event loops, bandwidth, shared downloads
+ * and container images.
+ */
 #pragma once
 #include <pthread.h>
 #include <stdbool.h>
@@ -14,124 +17,153 @@
 #include "decant/source.h"
 #include "net/loop.h"
 
-/* --- loop_threads.c: threads that each own a loop and the fills on it --- */
+/* --- loop_threads.c: the event loop threads that run fills --- */
 
 struct dc_loop_threads;
 
 #define DC_LOOP_THREADS_MAX 16
 
-/* n threads, 1 to 16. */
+/* Starts `n` threads, clamped to 1..DC_LOOP_THREADS_MAX. */
 int dc_loop_threads_new(unsigned n, struct dc_loop_threads **ret, struct dc_err *err);
-/* No fill may run any more. NULL is allowed. */
+/* Stops the threads. Call after all fills have ended. Accepts NULL. */
 void dc_loop_threads_free(struct dc_loop_threads *w);
-/* Which threads have hung for so long, as things are at this moment. Any thread. */
+/*
+ * Result of dc_loop_threads_find_hang(), which finds the loops that have been blocked for
+ * `hang_ms` or longer. Any thread may call it.
+ */
 struct dc_loop_threads_hang {
-    unsigned n, silent;  /* threads, and those that hang */
-    uint64_t longest_ms; /* one of them                  */
+    unsigned n, silent;  /* Number of threads, and how many of them are blocked. */
+    uint64_t longest_ms; /* The longest time for which any loop has been blocked. */
 };
 struct dc_loop_threads_hang dc_loop_threads_find_hang(const struct dc_loop_threads *w,
                                                       uint32_t hang_ms);
-/* The loop for the next fill: in turn. Any thread. */
+/* Picks the loop for the next fill, round robin. Thread-safe. */
 struct dc_loop *dc_loop_threads_next(struct dc_loop_threads *w);
 
 /*
- * Work on a loop that another thread waits for. It may lie on that thread's stack: the wait ends only when
- * the work is over and the loop has run all that was posted.
+ * A task that runs on an event loop while another thread waits. It may live on the waiting
+ * thread's stack, because the wait lasts until the task has ended and all its posted callbacks
+ * have run.
  */
 struct dc_loop_task {
     struct dc_loop *loop;
-    struct dc_monitor *monitor; /* that the other thread waits under */
-    /* On the loop. Each leads to dc_loop_task_end(), at once or later; cancel() may come after that. */
+    struct dc_monitor *monitor; /* The monitor on which the other thread waits. */
+    /*
+     * Both run on the loop and must eventually lead to dc_loop_task_end(). cancel() may be
+     * called after the task has ended.
+     */
     void (*start)(struct dc_loop_task *task);
     void (*cancel)(struct dc_loop_task *task);
 
     struct dc_loop_work start_work, cancel_work;
-    bool over, cancel_posted, cancel_ran; /* under the monitor */
+    bool over, cancel_posted, cancel_ran; /* Protected by `monitor`. */
 };
 
-/* Also once more, after the last run was done. */
+/* Schedules start() on the loop. A task that is done may be posted again. */
 void dc_loop_task_post(struct dc_loop_task *task);
-/* On the loop. The task may be gone when it returns. */
+/* Marks the task as ended. Call on the loop, and do not touch the task afterwards. */
 void dc_loop_task_end(struct dc_loop_task *task);
-/* Under the monitor, which it may let go of meanwhile; wait for that while this is false. cancel: it is to end. */
+/*
+ * Returns true once the task is done, and requests its cancellation if `cancel` is set. Call
+ * with the monitor held, and wait on it while the result is false. May briefly release the
+ * monitor.
+ */
 bool dc_loop_task_is_done(struct dc_loop_task *task, bool cancel);
 
-/* --- bandwidth.c: so many bytes a second and connections for the agent, shared evenly --- */
+/* --- bandwidth.c: sharing the agent's bandwidth and connections evenly --- */
 
-/* A fill that may have less than its share leaves the rest to the others. Any thread. */
+/*
+ * A fill with a lower limit than its share leaves the remainder to the others. These functions
+ * are thread-safe.
+ */
 
-/* A download that takes part. The struct is the caller's and stays put while it does. */
+/* One download's entry. The caller owns it and must not move it between join and leave. */
 struct dc_bandwidth_share {
-    uint64_t own; /* its own limit in bytes a second; 0: none */
+    uint64_t own; /* This download's limit in bytes per second, or 0 for none. */
     struct dc_bandwidth_share *next, *prev;
 };
 
 struct dc_bandwidth {
-    pthread_mutex_t lock; /* nothing else is taken under it */
-    uint64_t total;       /* bytes a second; 0: no limit    */
-    unsigned connections; /* of downloads and pushes together */
-    unsigned of_pushes;   /* of these */
+    pthread_mutex_t lock; /* No other lock is taken while this one is held. */
+    uint64_t total;       /* Bytes per second, or 0 for no limit. */
+    unsigned connections; /* Limit for downloads and pushes together. */
+    unsigned of_pushes;   /* Connections reserved by running pushes. */
     struct dc_bandwidth_share *first;
 };
 
-/* connections 0: the usual number. */
+/* Pass 0 for `connections` to use the default. */
 void dc_bandwidth_init(struct dc_bandwidth *l, uint64_t total, unsigned connections);
 void dc_bandwidth_done(struct dc_bandwidth *l);
 
 void dc_bandwidth_join(struct dc_bandwidth *l, struct dc_bandwidth_share *m);
 void dc_bandwidth_leave(struct dc_bandwidth *l, struct dc_bandwidth_share *m);
-/* What m may take now, in bytes a second: it changes as others come and go. 0: no limit. */
+/*
+ * Returns the current limit for `m` in bytes per second, or 0 for none. The limit changes as
+ * other downloads start and end.
+ */
 uint64_t dc_bandwidth_get_share(struct dc_bandwidth *l, const struct dc_bandwidth_share *m);
-/* Connections that each download may have at the moment; at least 1. */
+/* Returns how many connections each download may currently use, at least 1. */
 unsigned dc_bandwidth_get_connections(struct dc_bandwidth *l);
-/* A push cannot be told a new number, so it takes an eighth for as long as it runs; at least 1. */
+/*
+ * Reserves an eighth of the connections (at least 1) for a push, and returns that number. It is
+ * fixed because a running push cannot be adjusted.
+ */
 unsigned dc_bandwidth_begin_push(struct dc_bandwidth *l);
 void dc_bandwidth_end_push(struct dc_bandwidth *l);
 
 /*
- * What each of n may have who shares total and has a limit of `own` itself (0: none). The first
- * level that is the same for all above it, and that spends the total; at least 1. Pure.
+ * Returns the max-min fair share of `total`, at least 1, among `n` downloads whose individual
+ * limits are in `own` (0 for none). Has no side effects.
  */
 uint64_t dc_bandwidth_level(uint64_t total, const uint64_t *own, size_t n);
 
-/* --- shared_downloads.c: fills that ask the same of the same source are put on one loop, and into one group there --- */
+/* --- shared_downloads.c: grouping fills with identical sources on one loop --- */
 
-/* Of url, credentials and headers only a digest is kept, and that no longer than such fills run. */
+/*
+ * A group of fills. It stores only a digest of their URL, credentials and headers, and exists
+ * only while they run.
+ */
 
 struct dc_shared_download;
 
 struct dc_shared_downloads {
-    pthread_mutex_t lock; /* no other is taken under it */
+    pthread_mutex_t lock; /* No other lock is taken while this one is held. */
     struct dc_shared_download *first;
 };
 
 void dc_shared_downloads_init(struct dc_shared_downloads *s);
-void dc_shared_downloads_done(struct dc_shared_downloads *s); /* no fill may run any more */
+/* Call after all fills have ended. */
+void dc_shared_downloads_done(struct dc_shared_downloads *s);
 
 /*
- * A place for a fill of spec, which is read now and not kept. The group is whoever's is there, or
- * a new one on the next loop. Fills with another `tenant` are never in it. Any thread. DC_NO_MEMORY.
+ * Joins the group with the same source and `tenant`, or creates one on the next loop. Does not
+ * keep `spec`. Thread-safe. Fails with DC_NO_MEMORY.
  */
 int dc_shared_download_enter(struct dc_shared_downloads *s, const char *tenant,
                              const struct dc_fill_spec *spec, struct dc_loop_threads *w,
                              struct dc_shared_download **ret, struct dc_err *err);
 struct dc_loop *dc_shared_download_loop(const struct dc_shared_download *share);
 struct dc_fill_group *dc_shared_download_group(const struct dc_shared_download *share);
-/* The same for fills that are confined. */
+/* Returns the group to use for sandboxed fills. */
 struct dc_confined_group *dc_shared_download_child(struct dc_shared_download *share);
-/* The fill is over. NULL is allowed. Any thread. */
+/* Leaves the group after the fill has ended. Thread-safe. Accepts NULL. */
 void dc_shared_download_leave(struct dc_shared_download *share);
 
-/* --- image_root.c: the files of a container image that the node's container runtime has pulled --- */
-
 /*
- * Kubernetes mounts them into the worker's container (an image volume), or the image is a container of the
- * same pod, where hand_over_root.c passes its root directory to us.
+ * --- image_root.c: the files of a container image that the node's container runtime has pulled ---
  */
 
 /*
- * path: the directory, or the socket of the other container. *ret: the directory, to be closed by the caller. Waits
- * while the other container starts; DC_UNAVAILABLE if that takes too long. *ret_labels, to be freed, as
- * dc_oci_claim_labels() makes them: only that container tells them.
+ * Kubernetes mounts them into the worker's container (an image volume), or the image is a
+ * container of the same pod, where hand_over_root.c passes its root directory to us.
+ */
+
+/*
+ * Opens the image's root directory. `path` is either that directory or the socket of the
+ * image's container. Waits for the container to start, and fails with DC_UNAVAILABLE on
+ * timeout.
+ *
+ * The caller closes `*ret` and frees `*ret_labels`. The labels have the format of
+ * dc_oci_claim_labels() and are set only for a socket.
  */
 int dc_image_root_open(const char *path, int *ret, char **ret_labels, struct dc_err *err);

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/fill/filled_record.c - {"version": 1, "content": HEX, "changed": NS, "files": N,
- * "bytes": N, "format": TEXT, "validator": TEXT, "unverified": N}
+ * node/fill/filled_record.c - saves and loads the record of a completed file import:
+ *
+ *   {"version": 1, "content": HEX, "changed": NS, "files": N, "bytes": N,
+ *    "format": TEXT, "validator": TEXT, "unverified": N}
  */
 #include "node/fill/filled_record.h"
 
@@ -23,7 +25,8 @@
 #define VERSION 1
 
 /*
- * Each try begins with a folder in the top directory, and so changes its time. -1: not known.
+ * Returns the mtime of the volume's root directory, or -1. Every attempt changes it by creating
+ * a work directory there.
  */
 static json_int_t find_change_ns(int volume)
 {

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/fill/filled_record.h - that a volume has all of its files, for the time until it is detached.
+ * node/fill/filled_record.h - records that all files were written to a volume that is still
+ * attached.
  *
- * Their journal is in the volume and has to go before that, and a detach may take as long as a driver is away. Without this record, the
- * next agent would read them all again. It goes with the fill's progress: node/state/journal.h.
+ * The journal of a file import is inside the volume and must be removed before detaching, which
+ * can take long if the CSI driver is down. Without this record, a restarted agent would
+ * download every file again. It is removed with the fill's progress: see node/state/journal.h.
  */
 #pragma once
 #include <stdbool.h>
@@ -12,11 +14,16 @@
 
 struct dc_filled_record {
     const char *state_dir, *fill_id;
-    const char *content; /* a hash of all that decides what the volume holds */
-    int volume;          /* its top directory */
+    const char *content; /* Hash of all inputs that determine the volume's content. */
+    int volume;          /* File descriptor of the volume's root directory. */
 };
 
-/* After the last change to the volume is durable. A failure is only logged. */
+/*
+ * Saves the record. Call once the last change to the volume is durable. Errors are only logged.
+ */
 void dc_filled_save(const struct dc_filled_record *r, const struct dc_fill_progress *p);
-/* False: there is none for this content, or a try on another node has changed the volume since. */
+/*
+ * Loads the record. Returns false if there is none for this content, or if an attempt on
+ * another node has since modified the volume.
+ */
 bool dc_filled_load(const struct dc_filled_record *r, struct dc_fill_progress *ret);

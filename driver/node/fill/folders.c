@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/fill/folders.c - the file .decant-folders says what is complete:
- * {"version": 1, "fill": HEX, "done": N, "files": N, "bytes": N, "unverified": N}
+ * node/fill/folders.c - imports several file sources into one volume. The file .decant-folders
+ * records how many are complete:
+ *
+ *   {"version": 1, "fill": HEX, "done": N, "files": N, "bytes": N, "unverified": N}
  */
 #include "node/fill/folders.h"
 
@@ -33,7 +35,10 @@ void dc_folders_done(struct dc_folders *f)
 
 /* --- Probing --- */
 
-/* The login in the message may have ended while the fill waited, and a confined probe is sent no other. */
+/*
+ * Probes with the latest credentials. Those in the request may have expired while the fill was
+ * queued, and a sandboxed probe receives no updates.
+ */
 static void probe_with_present_login(struct dc_agent *agent, struct dc_probe_run *p)
 {
     DC_AUTO(dc_login_done) struct dc_login login = {0};
@@ -62,7 +67,10 @@ static int probe_folder(struct dc_folder *folder, struct dc_agent *agent,
     dc_address_policy_apply(&agent->policy, &folder->source);
     folder->source.probe_bytes = p->spec.probe_bytes;
     folder->source.login = login;
-    /* Folders that are named as in the hub's cache make the volume one cache of them all. */
+    /*
+     * With directory names in the style of the Hugging Face cache, the whole volume becomes one
+     * such cache.
+     */
     if (folder->source.layout && (dc_starts_with(folder->name, "models--") ||
                                   dc_starts_with(folder->name, "datasets--")))
         folder->source.layout = DC_LAYOUT_HUB_REPOSITORY;
@@ -125,7 +133,7 @@ void dc_folders_probe(struct dc_folders *f, struct dc_agent *agent,
         (void)snprintf(p->version, sizeof p->version, "%s", f->info.validator);
 }
 
-/* --- The record --- */
+/* --- The progress record --- */
 
 static void add_texts(struct dc_buf *text, const char *const *list)
 {
@@ -182,7 +190,7 @@ static int remove_record(int volume, struct dc_err *err)
     return dc_dir_sync(volume, err);
 }
 
-/* False: the volume has none of this fill. */
+/* Returns false if the volume has no valid record for this fill. */
 static bool load_record(struct dc_folders *f, const char *fill, int volume)
 {
     dc_autofree char *text = NULL;
@@ -220,7 +228,10 @@ void dc_folders_list_old(const struct dc_folders *f, const char *fill, int volum
 
 /* --- Filling --- */
 
-/* A try that has moved files to their place leaves names that the engine does not replace. */
+/*
+ * Resuming fails with DC_EXISTS if an earlier attempt already moved files into place, because
+ * the engine never replaces files. In that case, start over.
+ */
 int dc_files_engine_run(const struct dc_files_engine *engine, const struct dc_fill_spec *spec,
                         int dir, struct dc_err *err)
 {
@@ -259,7 +270,9 @@ static int fill_folder(const struct dc_folder *folder, struct dc_fill_spec spec,
 int dc_folders_fill(struct dc_folders *f, const struct dc_fill_spec *spec, const char *fill,
                     int volume, const struct dc_files_engine *engine, struct dc_err *err)
 {
-    /* The old record goes first, and for good: it must never speak of files that are gone. */
+    /*
+     * Remove a stale record durably before the files, so that it never describes deleted files.
+     */
     if (!load_record(f, fill, volume) &&
         (remove_record(volume, err) != 0 || tree_clear(volume, NULL, err) != 0 ||
          save_record(f, fill, volume, err) != 0))
@@ -268,7 +281,7 @@ int dc_folders_fill(struct dc_folders *f, const struct dc_fill_spec *spec, const
         const struct dc_folder *folder = &f->item[f->done];
         struct dc_fill_spec rest = *spec;
 
-        if (rest.volume_bytes > 0) /* 0 would be no limit */
+        if (rest.volume_bytes > 0) /* Leave at least 1 byte, because 0 means no limit. */
             rest.volume_bytes -= DC_MIN(f->past.durable, rest.volume_bytes - 1);
         if (fill_folder(folder, rest, volume, engine, err) != 0) {
             dc_temporary_login_explain(folder->source.login, err);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/fill/image_root.c - opens the root directory of a container image that the node's runtime has pulled. */
+/*
+ * node/fill/image_root.c - opens the root directory of a container image that the node's
+ * runtime has pulled.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -15,7 +18,7 @@
 #include "node/fill/fill.h"
 #include "registry/manifest.h"
 
-/* It listens as soon as it runs, and runs before the worker is started. */
+/* A short wait suffices: the image's container starts before the worker and listens at once. */
 #define WAIT_S  10
 #define LOOK_NS 20000000L
 
@@ -30,10 +33,13 @@ static int dial(const char *path)
     return dc_steal_fd(&fd);
 }
 
-#define MESSAGE_SIZE 4096 /* as in hand_over_root.c */
-#define LABELS_SIZE  1024 /* as of an image in a registry */
+#define MESSAGE_SIZE 4096 /* Must match hand_over_root.c. */
+#define LABELS_SIZE  1024 /* The same limit as for images pulled from a registry. */
 
-/* Of variables that each end in a zero byte. NULL: out of memory. */
+/*
+ * Converts a sequence of NUL-terminated environment variables to PVC labels. Returns NULL if
+ * out of memory.
+ */
 static char *make_labels(const char *variables, size_t size)
 {
     dc_autojson json_t *config = json_pack("{s{s[]}}", "config", "Env");
@@ -47,7 +53,7 @@ static char *make_labels(const char *variables, size_t size)
     return strdup(labels);
 }
 
-/* unix(7), SCM_RIGHTS; -1: none came. */
+/* Receives a file descriptor with SCM_RIGHTS, see unix(7). Returns -1 if none arrives. */
 static int receive_fd(int from, char **ret_labels)
 {
     union {

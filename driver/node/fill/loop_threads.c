@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/fill/loop_threads.c - threads that each own a loop and the fills on it. */
+/* node/fill/loop_threads.c - the event loop threads that run fills. */
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -26,7 +26,9 @@ static void *writer_main(void *arg)
     struct writer *w = arg;
     struct dc_err err = {0};
 
-    /* Fills wait on this thread for ever when it is gone; better that all begin again. */
+    /*
+     * If this loop fails, its fills would hang forever. Abort so that the agent is restarted.
+     */
     if (dc_loop_run(w->loop, &err) != 0) {
         dc_log_err(DC_LOG_ERROR, "node", "a writer thread cannot continue; ending the agent",
                    &err, NULL);
@@ -96,7 +98,7 @@ struct dc_loop *dc_loop_threads_next(struct dc_loop_threads *w)
     return w->v[atomic_fetch_add(&w->turn, 1) % w->n].loop;
 }
 
-/* --- Work that another thread waits for --- */
+/* --- Tasks that another thread waits for --- */
 
 static void set_flag(struct dc_monitor *monitor, bool *flag)
 {
@@ -123,7 +125,8 @@ static void run_cancel(struct dc_loop_work *work)
 
 void dc_loop_task_post(struct dc_loop_task *task)
 {
-    task->over = task->cancel_posted = task->cancel_ran = false; /* nobody else has it yet */
+    /* No lock is needed, because the loop does not have the task yet. */
+    task->over = task->cancel_posted = task->cancel_ran = false;
     task->start_work.run = run_start;
     task->cancel_work.run = run_cancel;
     dc_loop_post(task->loop, &task->start_work);

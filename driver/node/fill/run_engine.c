@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/fill/run_engine.c - start on the loop -> progress, bandwidth, cancellation -> end. */
+/*
+ * node/fill/run_engine.c - runs the engine on an event loop, and relays progress, bandwidth
+ * limits and cancellation.
+ */
 #include "node/fill/run_engine.h"
 #include "net/width.h"
 
@@ -29,7 +32,10 @@ static void log_resumed(struct fill_run *r, const struct dc_fill_progress *p)
            {"resumed", bytes});
 }
 
-/* Who uses another's download needs no part of the bandwidth, until that one fails. */
+/*
+ * Gives up the fill's bandwidth share while it uses another fill's download, and takes it back
+ * if that download fails.
+ */
 static void note_shared(struct fill_run *r, const struct dc_fill_progress *p)
 {
     bool shares = p->shared_with[0];
@@ -42,7 +48,7 @@ static void note_shared(struct fill_run *r, const struct dc_fill_progress *p)
     else if (!shares && !r->joined)
         dc_bandwidth_join(&r->agent->bandwidth, &r->bandwidth);
     r->joined = !shares;
-    if (shares) /* it writes from the other's buffers */
+    if (shares) /* The fill writes from the other fill's buffers, so release its own. */
         dc_jobs_give_back(r->agent, &r->job->memory, r->job->memory.beside);
     dc_log(DC_LOG_INFO, "node",
            shares ? "the fill shares the download of another one"
@@ -105,7 +111,10 @@ static void on_done(void *arg, const struct dc_fill_progress *progress,
     dc_loop_task_end(&r->task);
 }
 
-/* Fills come and go, and the shares of the others with them. */
+/*
+ * Updates the fill's bandwidth and connection limits, which change as other fills start and
+ * end.
+ */
 static void share_fire(struct dc_loop_timer *timer)
 {
     struct fill_run *r = dc_container_of(timer, struct fill_run, share);
@@ -141,7 +150,10 @@ static void cancel_engine(struct dc_loop_task *task)
         dc_confined_cancel(r->fill);
 }
 
-/* Under the table's lock, which it lets go of. */
+/*
+ * Waits for a change, or checks for an idle upload when that is due. The caller holds the
+ * table's lock, which is released temporarily.
+ */
 static void wait_upload(struct fill_run *r)
 {
     struct dc_table *t = r->agent->table;
@@ -176,7 +188,10 @@ static int run_and_wait(struct fill_run *r, struct dc_err *err)
             dc_monitor_wait(&t->monitor);
     }
     dc_monitor_unlock(&t->monitor);
-    /* Another upload may follow one that was rejected, and has to erase what that wrote. */
+    /*
+     * The volume may contain data from here on. An upload that follows a rejected one must
+     * erase it.
+     */
     r->spec.reads_as_zeros = false;
     r->spec.zero_limit = 0;
     *err = r->err;

@@ -7,45 +7,44 @@
 #include "node/fill/fill.h"
 #include "node/fill/run_files.h"
 
-/* What a journal keeps of a target's name is cut behind 255 bytes. */
+/* The engine's journal truncates target names after 255 bytes. */
 #define TARGET_NAME_SIZE 256
 
 struct fill_run {
-    const char *tenant; /* a namespace, or "NAMESPACE/CLAIM" */
+    const char *tenant; /* "NAMESPACE" or "NAMESPACE/PVC". */
     struct dc_agent *agent;
     struct dc_job *job;
     struct dc_loop_task task;
     struct dc_fill_spec spec;
-    uint64_t capacity;          /* of the claim */
-    struct dc_work_folder work; /* of a file system, during a try */
-    uint64_t disk_bytes;        /* that it wants disk.img to have; 0: all there is room for */
+    uint64_t capacity;          /* The PVC's requested size in bytes. */
+    struct dc_work_folder work; /* Open during an attempt on a Filesystem volume. */
+    uint64_t disk_bytes; /* Requested size of disk.img, or 0 to use the available space. */
     bool stays_empty;
     bool block, archive, preallocate;
-    const Decant__V1alpha1__Exact
-        *exact; /* what the export of the source has recorded; NULL: nothing */
-    const Decant__V1alpha1__Files *files; /* NULL: the source is no tree of files */
-    struct dc_folders folders;            /* n 0: it has one source */
-    const char *tree; /* of a volume that is copied, as it is mounted; NULL: none */
-    struct dc_remote_source
-        *remote;              /* the volume that is copied is elsewhere; NULL: it is not */
-    bool remote_tree;         /* ... and its whole tree is                                */
-    struct dc_upload *upload; /* the source is sent here; NULL: it is not                 */
-    struct dc_shared_download *download; /* whom it may share a download with */
-    struct dc_bandwidth_share bandwidth; /* its part of the bandwidth */
+    /* Metadata recorded when the source was exported, or NULL. */
+    const Decant__V1alpha1__Exact *exact;
+    const Decant__V1alpha1__Files *files; /* Options for importing files, or NULL. */
+    struct dc_folders folders;            /* Empty unless there are several sources. */
+    const char *tree;                /* Mount point of the file system to clone, or NULL. */
+    struct dc_remote_source *remote; /* The clone source on another node, or NULL. */
+    bool remote_tree;         /* `remote` delivers a directory tree rather than a disk. */
+    struct dc_upload *upload; /* NULL unless the source is an upload. */
+    struct dc_shared_download *download; /* The group of fills that may share this download. */
+    struct dc_bandwidth_share bandwidth;
     char target[TARGET_NAME_SIZE];
 
-    /* The loop's thread only. */
+    /* Accessed only on the loop's thread. */
     struct dc_confined *fill;
-    struct dc_loop_timer share; /* looks at what its part is now */
+    struct dc_loop_timer share; /* Periodically updates the bandwidth limit. */
     bool resume_logged, shares;
 
-    /* The loop's thread while the fill is there, else the job's. */
-    bool joined; /* it has a part of the bandwidth */
+    /* Owned by the loop's thread while the engine runs, otherwise by the job's thread. */
+    bool joined; /* dc_bandwidth_join() is in effect. */
 
-    uint64_t check_ns; /* upload: when to look for its sender; the job's thread */
+    uint64_t check_ns; /* When the job's thread next checks for an idle upload. */
 
-    struct dc_err err; /* of a run, once its task is done */
+    struct dc_err err; /* Result of the run, valid once `task` is done. */
 };
 
-/* Run r->spec on r->task.loop, and wait for the end. Its progress becomes the job's. */
+/* Runs `r->spec` on `r->task.loop` and blocks until it ends. Reports progress to the job. */
 int dc_run_engine(struct fill_run *r, struct dc_err *err);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/fill/run_files.c - run the engine, once or for each folder -> move up -> record it. */
+/*
+ * node/fill/run_files.c - imports files into the work directory, moves them to the volume's
+ * root, and records completion.
+ */
 #include "node/fill/run_files.h"
 
 #include <errno.h>
@@ -53,11 +56,17 @@ static int write_files(const struct dc_files_run *r, const struct dc_fill_spec *
         dc_job_get_status(r->agent->table, r->job, &v);
     }
     *ret = v.progress;
-    ret->note[0] = '\0'; /* nothing was left out, whatever the engine has noted */
+    /*
+     * The status would report the engine's warning as omitted content, but nothing was omitted.
+     */
+    ret->note[0] = '\0';
     return dc_work_folder_end(work, err);
 }
 
-/* Whoever owns the files can add to them. A pod that is not root owns all in the volume but this directory. */
+/*
+ * Gives the volume's root directory to the files' owner, so that the owner can add files. A
+ * non-root pod does not own that directory, so EPERM only produces a warning.
+ */
 static int give_top_directory(const struct dc_fill_spec *spec, int lock,
                               struct dc_fill_progress *p, struct dc_err *err)
 {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/fill/run_files.h - fills a volume with the files of one source, or of several. Their journals are in the volume. */
+/*
+ * node/fill/run_files.h - fills a volume with the files of one source, or of several. Their
+ * journals are in the volume.
+ */
 #pragma once
 #include "node/fill/folders.h"
 #include "node/fill/work_folder.h"
@@ -9,11 +12,14 @@ struct dc_files_run {
     struct dc_agent *agent;
     struct dc_job *job;
     const Decant__V1alpha1__Files *files;
-    struct dc_folders
-        *folders; /* zeroed; for dc_folders_take_progress() while the engine runs */
+    /* Initially zeroed. Pass it to dc_folders_take_progress() while the engine runs. */
+    struct dc_folders *folders;
     struct dc_files_engine engine;
 };
 
-/* spec: with the source and its validator. work: open, and not begun. */
+/*
+ * Imports the files. `spec` must have its source and validator set. `work` must be open,
+ * without dc_work_folder_begin() having been called.
+ */
 int dc_run_files(const struct dc_files_run *r, struct dc_fill_spec spec,
                  struct dc_work_folder *work, struct dc_err *err);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/fill/run_fill.c - one fill: from what to what, and with what an earlier try has left.
+ * node/fill/run_fill.c - sets up the source and target of a fill, and runs or resumes it.
  *
- * A fill keeps a journal in the state directory, and one that is started again goes on with it. A
- * journal that is damaged, or of another source or target, is removed, and the fill starts over.
+ * A fill keeps a journal in the state directory and resumes from it. If the journal is damaged
+ * or describes another source or target, it is removed and the fill starts over.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -37,7 +37,9 @@
 #include "node/volume.h"
 #include "source/source.h"
 
-/* The engine knows the image and the file; what the claim must ask for is more than either. */
+/*
+ * Rewrites a DC_NO_SPACE error to state the required PVC size, including file system overhead.
+ */
 static void explain_no_space(struct fill_run *r, struct dc_err *err)
 {
     char image[DC_SIZE_TEXT], room[DC_SIZE_TEXT], needed[DC_SIZE_TEXT];
@@ -60,8 +62,8 @@ static void explain_no_space(struct fill_run *r, struct dc_err *err)
 /* --- The target and its name in the journal --- */
 
 /*
- * The volume as its driver calls it, and what of it is written. A worker's is that of its fill, wherever
- * the next worker finds it.
+ * Builds the target's name for the journal from the driver, volume ID and `part`. Worker pods
+ * use the fill ID instead, because the next pod may have the volume at another path.
  */
 static int name_target(struct fill_run *r, const char *part, struct dc_err *err)
 {
@@ -78,8 +80,8 @@ static int name_target(struct fill_run *r, const char *part, struct dc_err *err)
 }
 
 /*
- * By inode and birth, not by the file system: what that tells of itself changes with the number of
- * the device below it (XFS), or with each mount (NFS). The volume's name stands for it.
+ * Identifies disk.img by volume, inode and birth time. The file system ID is not stable: it
+ * changes with the device number (XFS) or with each mount (NFS).
  */
 static int name_file(struct fill_run *r, const char *path, struct dc_err *err)
 {
@@ -100,10 +102,13 @@ static bool is_blank(const struct fill_run *r)
     return dc_source_has(&r->spec.source, DC_TRAIT_ZEROS);
 }
 
-/* A qcow2 file has whole sectors. */
+/* The virtual size of a qcow2 image is rounded up to whole sectors. */
 #define SECTOR 512u
 
-/* Without a checksum, this is what tells a backup that was cut, or is another one. */
+/*
+ * Compares the image size with the recorded one. Without a checksum, only this detects a
+ * truncated or wrong backup.
+ */
 static int check_size(const struct fill_run *r, struct dc_err *err)
 {
     uint64_t size = r->exact ? r->exact->size : 0;
@@ -145,7 +150,10 @@ static bool is_cancelled(void *arg)
     return dc_job_cancelled(r->agent->table, r->job);
 }
 
-/* What the engine has not taken: it unpacks a tree with its holes, and not every file system has fallocate(2). */
+/*
+ * Preallocates any space that the engine left unallocated. It unpacks archives sparsely, and
+ * some file systems lack fallocate(2).
+ */
 static int allocate_image(struct fill_run *r, const char *dir, struct dc_err *err)
 {
     return r->preallocate ? dc_image_allocate(dir, is_cancelled, r, err) : 0;
@@ -186,7 +194,10 @@ static int finish_file(struct fill_run *r, const char *dir, const char *path,
     return 0;
 }
 
-/* An image above the size that the claim wants ends at a whole MiB, too, if that is within `most`. */
+/*
+ * If the image exceeds the requested disk size but not `most`, rounds the file up to a whole
+ * MiB.
+ */
 static int round_file(const struct fill_run *r, const char *path, uint64_t most,
                       struct dc_err *err)
 {
@@ -238,8 +249,8 @@ static int fill_file(struct fill_run *r, bool resume, struct dc_err *err)
     r->spec.max_bytes = space.max;
     if (r->exact && r->exact->size > 0)
         r->spec.file_bytes = r->exact->size;
-    if (r->exact &&
-        r->exact->disk_file) /* it may have holes that the file system has no room for */
+    /* A restored sparse file may be larger than the file system. */
+    if (r->exact && r->exact->disk_file)
         r->spec.max_bytes = DC_MAX(space.max, dc_align_up(r->exact->size, SECTOR));
     if (is_blank(r) && space.file == 0)
         return dc_fail(err, DC_NO_SPACE, 0,
@@ -252,7 +263,7 @@ static int fill_file(struct fill_run *r, bool resume, struct dc_err *err)
     return -1;
 }
 
-/* What went before is removed: an archive has no journal. */
+/* Unpacks an archive. Archives cannot resume, so the files of earlier attempts are removed. */
 static int fill_tree(struct fill_run *r, struct dc_err *err)
 {
     r->spec.target = DC_TARGET_DIRECTORY;
@@ -298,7 +309,7 @@ static int fill_files(struct fill_run *r, struct dc_err *err)
     return dc_run_files(&run, r->spec, &r->work, err);
 }
 
-/* All that is below a directory, by way of an archive. */
+/* Clones a local directory tree by streaming it as an archive. */
 static int copy_tree(struct fill_run *r, struct dc_err *err)
 {
     struct dc_tree_stream *pack = NULL;
@@ -314,11 +325,11 @@ static int copy_tree(struct fill_run *r, struct dc_err *err)
     int rc = fill_tree(r, err);
     if (dc_tree_stream_end(pack, &own) == 0)
         return rc;
-    *err = own; /* why the archive was cut */
+    *err = own; /* The read error explains why the archive was truncated. */
     return dc_wrap(err, "read the volume that is copied");
 }
 
-/* The same from another node, where it is made into an archive. */
+/* Clones a directory tree that another node streams as an archive. */
 static int copy_remote_tree(struct fill_run *r, struct dc_err *err)
 {
     r->spec.source.compression = "none";
@@ -326,11 +337,12 @@ static int copy_remote_tree(struct fill_run *r, struct dc_err *err)
     return fill_tree(r, err);
 }
 
-/* --- With what an earlier try has left, or without --- */
+/* --- Resuming and starting over --- */
 
 static int fill_file_system(struct fill_run *r, bool resume, struct dc_err *err)
 {
-    if (r->stays_empty) /* the folder is there to see that the storage is new */
+    /* Creating and removing the work directory verifies that the volume is empty. */
+    if (r->stays_empty)
         return dc_work_folder_begin(&r->work, false, err) == 0
                    ? dc_work_folder_end(&r->work, err)
                    : -1;
@@ -344,8 +356,8 @@ static int fill_file_system(struct fill_run *r, bool resume, struct dc_err *err)
 }
 
 /*
- * Storage that others share must not keep the remains of a fill. But another upload may follow,
- * and with another login the fill goes on.
+ * Removes partial data after a permanent failure, because the storage may be shared. Keeps it
+ * if the fill can continue, for example with another upload or new credentials.
  */
 static void discard_if_final(struct fill_run *r, const struct dc_err *why)
 {
@@ -379,8 +391,8 @@ static int fill_volume(struct fill_run *r, bool resume, struct dc_err *err)
 }
 
 /*
- * Whether the journal may be what was wrong. The same kinds come of sources too, which cost one
- * more look then.
+ * Returns true if a bad journal may have caused the error. Sources fail with the same error
+ * kinds, which then costs one extra attempt.
  */
 static bool is_journal_wrong(const struct fill_run *r, const struct dc_err *err)
 {
@@ -406,7 +418,10 @@ static int start_over(struct fill_run *r, struct dc_err *err)
     return fill_volume(r, false, err);
 }
 
-/* The rate that was asked for tells sources apart; the agent's own limit changes all the time. */
+/*
+ * Picks the event loop, and a group for sharing the download. Fills are matched by their
+ * requested rate limit, because their actual share changes constantly.
+ */
 static int choose_loop(struct fill_run *r, struct dc_err *err)
 {
     struct dc_agent *agent = r->agent;
@@ -416,7 +431,7 @@ static int choose_loop(struct fill_run *r, struct dc_err *err)
         r->task.loop = dc_loop_threads_next(agent->writers);
         return 0;
     }
-    /* A child reaches the volumes of all its fills, so two namespaces never share one. */
+    /* A child process can access all its fills' volumes, so namespaces never share one. */
     const char *claim = agent->confinement.mode == DC_CONFINEMENT_OFF ? "" : r->tenant;
     char ns[DC_NODE_STR_MAX];
     (void)snprintf(ns, sizeof ns, "%.*s", (int)strcspn(claim, "/"), claim);
@@ -432,14 +447,17 @@ static int try_fill(struct fill_run *r, struct dc_err *err)
 {
     bool resume = r->spec.journal_path && access(r->spec.journal_path, F_OK) == 0;
 
-    /* Who watches an upload's fill sees from now on that it waits for bytes. */
+    /* For an upload, this phase tells watchers that the fill is ready for data. */
     dc_job_phase(r->agent->table, r->job, DECANT__V1ALPHA1__FILL_PHASE__WRITING);
     if (fill_volume(r, resume, err) == 0)
         return 0;
     return resume && is_journal_wrong(r, err) ? start_over(r, err) : -1;
 }
 
-/* An upload cannot be read again: its sender is told to try later. */
+/*
+ * Runs the fill, and queues it again if it is refused memory. An upload cannot be replayed, so
+ * its client is told to retry instead.
+ */
 static int run_fill(struct fill_run *r, struct dc_err *err)
 {
     struct dc_table *t = r->agent->table;
@@ -456,7 +474,10 @@ static int run_fill(struct fill_run *r, struct dc_err *err)
     return 0;
 }
 
-/* Until one upload is what it should be; job->parks: another one is awaited. */
+/*
+ * Runs the engine again whenever the client restarts its upload. Sets `job->parks` if the job
+ * must go back to waiting for an upload.
+ */
 static int fill_uploads(struct fill_run *r, const Decant__V1alpha1__StartFillRequest *msg,
                         struct dc_err *err)
 {
@@ -492,7 +513,9 @@ static int fill_remote(struct fill_run *r, const Decant__V1alpha1__StartFillRequ
     return rc;
 }
 
-/* Where the volume that is copied was published, and what of it is the source. */
+/*
+ * Points the fill at the attached clone source: its device, its directory tree or its disk.img.
+ */
 static int find_source_volume(struct fill_run *r, const struct dc_request *req, char **ret_disk,
                               struct dc_err *err)
 {
@@ -511,7 +534,10 @@ static int find_source_volume(struct fill_run *r, const struct dc_request *req, 
     return 0;
 }
 
-/* The container runtime has pulled it for this worker. */
+/*
+ * Switches the source to the image that the container runtime pulled for this worker pod, if
+ * any.
+ */
 static int find_image(struct fill_run *r, int *ret, struct dc_err *err)
 {
     struct dc_source_spec *source = &r->spec.source;
@@ -525,7 +551,10 @@ static int find_image(struct fill_run *r, int *ret, struct dc_err *err)
     return 0;
 }
 
-/* Each try reads it: what is resumed is verified as a whole. */
+/*
+ * Downloads the checksum file, if any. Every attempt needs it, because a resumed image is still
+ * verified as a whole.
+ */
 static int find_checksum(struct fill_run *r, const struct dc_request *req,
                          char ret[DC_DIGEST_TEXT], struct dc_err *err)
 {
@@ -540,7 +569,7 @@ static int find_checksum(struct fill_run *r, const struct dc_request *req,
     return dc_checksum_file_read(&r->agent->confinement, &file, ret, err);
 }
 
-/* --- The sum of the content --- */
+/* --- Content checksum --- */
 
 static bool note_summed(void *arg, uint64_t bytes)
 {
@@ -553,7 +582,10 @@ static bool note_summed(void *arg, uint64_t bytes)
     return !is_cancelled(arg);
 }
 
-/* A volume whose files cannot be read is filled all the same, unless it is a copy that was to be compared. */
+/*
+ * Checksums the volume's files. A read error fails the fill only if `is_needed`, which means
+ * that a clone must be verified.
+ */
 static int sum_files(struct fill_run *r, bool is_needed, struct dc_err *err)
 {
     char sum[DC_CONTENT_SUM_TEXT] = "";
@@ -586,11 +618,12 @@ static int check_content(struct fill_run *r, const char *expected, struct dc_err
     return dc_content_sum_compare(v.progress.content_sum, expected, err);
 }
 
-/* --- A fill --- */
+/* --- Entry point --- */
 
 /*
- * Several keep the processors busy anyway, each within its usual memory. Those of a worker with several volumes come
- * together, and its limit has no room for more.
+ * Returns true if no other fill runs, so that this one may use extra memory to decompress
+ * faster. Always false in a worker pod with several volumes, whose memory limit has no room for
+ * that.
  */
 static bool is_alone(struct dc_agent *agent)
 {
@@ -602,15 +635,18 @@ static bool is_alone(struct dc_agent *agent)
     return n <= 1;
 }
 
-/* Programs look for partition tables and file systems here, also on a blank disk. */
+/*
+ * The start of a disk is always zeroed, because programs look for partition tables and file
+ * systems there.
+ */
 #define ALWAYS_ZEROED_BYTES DC_MIB
 
 int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_request *req,
                 struct dc_err *err)
 {
     const Decant__V1alpha1__StartFillRequest *msg = req->msg;
-    bool blank =
-        dc_source_has(&req->source, DC_TRAIT_ZEROS); /* is not read twice: it is over at once */
+    /* A blank source finishes immediately, so it needs no journal. */
+    bool blank = dc_source_has(&req->source, DC_TRAIT_ZEROS);
     dc_autofree char *journal = dc_progress_path(agent->state_dir, job->record.fill_id);
     struct fill_run r = {
         .tenant = msg->tenant[0] ? msg->tenant : msg->claim,
@@ -648,8 +684,8 @@ int dc_run_fill(struct dc_agent *agent, struct dc_job *job, const struct dc_requ
     if (!journal)
         return dc_fail(err, DC_NO_MEMORY, 0, "path of the fill's journal");
     /*
-     * A volume that is copied may hold more than its size, by compression or for want of a
-     * quota.
+     * Clones get no size limit: compression or a missing quota lets a volume hold more than its
+     * nominal size.
      */
     if (!dc_source_has(&req->source, DC_TRAIT_VOLUME))
         r.spec.volume_bytes = DC_MAX(r.capacity, msg->volume->provisioned_bytes);

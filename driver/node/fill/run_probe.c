@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/fill/run_probe.c - start -> done, or cancelled. */
+/* node/fill/run_probe.c - reserves memory for a probe, runs it and handles cancellation. */
 #include "node/fill/run_probe.h"
 
 #include "base/num.h"
@@ -58,7 +58,10 @@ static void run_and_wait(struct dc_agent *agent, struct dc_probe_run *p)
     dc_monitor_unlock(&t->monitor);
 }
 
-/* A child; with a list of files; and with the names in the layers of an image. */
+/*
+ * Estimates a probe's memory: a child process, plus a listing for file sources, plus file names
+ * if image layers are read.
+ */
 static uint64_t estimate_memory(const struct dc_source_spec *spec)
 {
     if (!dc_source_has(spec, DC_TRAIT_TREE))

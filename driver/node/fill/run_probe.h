@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/fill/run_probe.h - one probe of a source on one of the loops, which another thread waits for. */
+/* node/fill/run_probe.h - probes a source on an event loop and waits for the result. */
 #pragma once
 #include "confine/confine.h"
 #include "fill/probe.h"
@@ -7,18 +7,18 @@
 #include "node/fill/fill.h"
 
 struct dc_probe_run {
-    /* Set by the caller; the rest begins as zero. */
+    /* Inputs, set by the caller. All other fields start as zero. */
     struct dc_source_spec spec;
     bool asks_version;
-    bool is_of_fill;               /* whose memory covers it */
-    bool (*is_stopped)(void *arg); /* called with the lock of the table */
+    bool is_of_fill; /* The probe is part of a fill, which has already reserved memory. */
+    bool (*is_stopped)(void *arg); /* Called with the job table locked. */
     void *arg;
 
     struct dc_loop_task task;
     const struct dc_confine_options *confinement;
-    struct dc_confined *probe; /* the loop's thread only */
+    struct dc_confined *probe; /* Accessed only on the loop's thread. */
 
-    /* The loop's thread until the task is done. */
+    /* Results. The loop's thread owns them until the task is done. */
     bool cancelled, has_info;
     struct dc_source_info info;
     char version[DC_SOURCE_VERSION_SIZE];

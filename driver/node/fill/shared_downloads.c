@@ -19,7 +19,7 @@ struct dc_shared_download {
     struct dc_fill_group *group;
     struct dc_confined_group confined;
     struct dc_loop *loop;
-    unsigned refs; /* under all->lock */
+    unsigned refs; /* Protected by `all->lock`. */
 };
 
 void dc_shared_downloads_init(struct dc_shared_downloads *s)
@@ -34,7 +34,7 @@ void dc_shared_downloads_done(struct dc_shared_downloads *s)
     pthread_mutex_destroy(&s->lock);
 }
 
-/* --- What is the same --- */
+/* --- Group keys --- */
 
 static int key_of(const char *tenant, const struct dc_fill_spec *spec, char ret[DC_DIGEST_TEXT],
                   struct dc_err *err)
@@ -49,7 +49,7 @@ static int key_of(const char *tenant, const struct dc_fill_spec *spec, char ret[
     return rc;
 }
 
-/* --- Who is there --- */
+/* --- Group membership --- */
 
 static struct dc_shared_download *find_download(const struct dc_shared_downloads *s,
                                                 const char *key)
@@ -116,7 +116,9 @@ struct dc_confined_group *dc_shared_download_child(struct dc_shared_download *sh
     return &share->confined;
 }
 
-/* The last one's fill has ended on the loop, and its thread has seen that: nobody has the group. */
+/*
+ * The last member can free the group on its own thread, because all fills have left the loop.
+ */
 void dc_shared_download_leave(struct dc_shared_download *share)
 {
     if (!share)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/fill/work_folder.c - look -> make -> ... -> look -> record -> move up -> remove.
+ * node/fill/work_folder.c - creates a fill's work directory and moves its contents into place.
  *
- * The record is RECORD_HEAD and then each name, all ended by a NUL.
+ * The record of moved names consists of RECORD_HEAD and then each name, all NUL-terminated.
  */
 #include "node/fill/work_folder.h"
 
@@ -26,7 +26,7 @@
 #include "node/volume.h"
 
 #define RECORD_HEAD "decant-names 1"
-/* Of version 0.2.0: a hole, whose size tells it from a user's file. */
+/* The marker of version 0.2.0: a sparse file whose size distinguishes it from a user's file. */
 #define OLD_MARK       ".decant-unpacking"
 #define OLD_MARK_BYTES 0xdeca
 
@@ -46,7 +46,7 @@ static bool has_name(int dir, const char *name)
     return fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 || errno != ENOENT;
 }
 
-/* --- Looking --- */
+/* --- Checking for foreign entries --- */
 
 static int refuse_name(const char *name, struct dc_err *err)
 {
@@ -60,8 +60,8 @@ static int refuse_name(const char *name, struct dc_err *err)
 }
 
 struct look {
-    const char *folder, *file; /* file NULL: none is ours */
-    const char *const *more;   /* NULL-terminated; NULL: none */
+    const char *folder, *file; /* Names that belong to the fill. `file` may be NULL. */
+    const char *const *more;   /* NULL-terminated list of further allowed names, or NULL. */
 };
 
 static int check_name(void *arg, const char *name, struct dc_err *err)
@@ -84,7 +84,10 @@ static int check_empty(const struct dc_work_folder *w, bool has_begun, struct dc
 
 /* --- Moving --- */
 
-/* NFS and some of FUSE lack RENAME_NOREPLACE. -1: errno. */
+/*
+ * Renames without replacing, also on NFS and FUSE file systems that lack RENAME_NOREPLACE.
+ * Returns -1 and sets errno on failure.
+ */
 static int rename_to_free(int from, int to, const char *name)
 {
     const int rc = renameat2(from, name, to, name, RENAME_NOREPLACE);
@@ -97,7 +100,10 @@ static int rename_to_free(int from, int to, const char *name)
     return -1;
 }
 
-/* Whoever is not root can move a directory only while it may write to it: rename(2). */
+/*
+ * A non-root user needs write permission on a directory to move it (see rename(2)), so grant
+ * that temporarily.
+ */
 static int move_name(int from, int to, const char *name)
 {
     const int rc = rename_to_free(from, to, name);
@@ -112,7 +118,7 @@ static int move_name(int from, int to, const char *name)
 
 static int move_up(const struct dc_work_folder *w, const char *name, struct dc_err *err)
 {
-    /* That of the source takes the place of the empty one that mkfs has made. */
+    /* The source's lost+found replaces the empty one from mkfs. */
     if (strcmp(name, "lost+found") == 0)
         (void)unlinkat(w->volume, name, AT_REMOVEDIR);
     if (move_name(w->fd, w->volume, name) == 0)
@@ -120,7 +126,10 @@ static int move_up(const struct dc_work_folder *w, const char *name, struct dc_e
     return errno == EEXIST ? refuse_name(name, err) : fail_in_volume("move", name, err);
 }
 
-/* A name that the folder still has was never moved up: what has it there is not ours. */
+/*
+ * Moves an entry back into the work directory. EEXIST means that it was never moved out, so the
+ * entry in the root is not ours.
+ */
 static int move_back(const struct dc_work_folder *w, const char *name, struct dc_err *err)
 {
     if (move_name(w->volume, w->fd, name) == 0 || errno == ENOENT || errno == EEXIST)
@@ -128,7 +137,7 @@ static int move_back(const struct dc_work_folder *w, const char *name, struct dc
     return fail_in_volume("take back", name, err);
 }
 
-/* --- The record --- */
+/* --- The record of moved names --- */
 
 static void close_stream_at(FILE **f)
 {
@@ -154,7 +163,10 @@ static int write_record(const struct dc_work_folder *w, struct dc_err *err)
     return 0;
 }
 
-/* A name without its NUL was cut by a crash, before anything was moved. */
+/*
+ * Calls move() for each recorded name. Skips an unterminated name, which a crash truncated
+ * before anything was moved.
+ */
 static int move_recorded(const struct dc_work_folder *w,
                          int (*move)(const struct dc_work_folder *w, const char *name,
                                      struct dc_err *err),
@@ -186,15 +198,18 @@ static int take_back(const struct dc_work_folder *w, struct dc_err *err)
                : dc_fail(err, DC_DEVICE, errno, "cannot remove %s", w->record);
 }
 
-/* --- The top directory of an archive --- */
+/* --- Metadata of an archive's root directory --- */
 
-/* The top of a share, or of the volume of a pod that is not root, is somebody else's. */
+/*
+ * Ignores permission errors: on a file share or in a non-root pod, another user owns the
+ * volume's root directory.
+ */
 static bool has_failed(int rc)
 {
     return rc != 0 && !tree_refuses_owner(errno);
 }
 
-/* Owner, access lists and attributes; st is of `from`. */
+/* Copies the owner, ACLs and extended attributes. `st` describes `from`. */
 static int copy_ownership(int from, const struct stat *st, int to, struct dc_err *err)
 {
     dc_autofree char *names = malloc(XATTR_LIST_MAX), *value = malloc(XATTR_SIZE_MAX);
@@ -204,7 +219,7 @@ static int copy_ownership(int from, const struct stat *st, int to, struct dc_err
     const ssize_t len = flistxattr(from, names, XATTR_LIST_MAX);
     if (has_failed(len < 0) || has_failed(fchown(to, st->st_uid, st->st_gid)))
         return fail_in_volume("set the owner of", ".", err);
-    (void)fremovexattr(to, ACL_ACCESS); /* a new folder inherits one; mostly there is none */
+    (void)fremovexattr(to, ACL_ACCESS); /* Drop an inherited ACL, if there is one. */
     for (const char *name = names; name - names < len; name += strlen(name) + 1) {
         const enum attribute_kind kind = attribute_kind_of(name);
 
@@ -226,7 +241,10 @@ static int copy_mode_and_time(const struct stat *st, int to, struct dc_err *err)
     return 0;
 }
 
-/* The top gets all back in the end: an archive without the entry "." leaves it as it was. */
+/*
+ * Copies the root directory's metadata to the work directory. It is copied back at the end, so
+ * an archive without a "." entry leaves the root unchanged.
+ */
 static int imitate_top(const struct dc_work_folder *w, struct dc_err *err)
 {
     struct stat top;
@@ -238,7 +256,7 @@ static int imitate_top(const struct dc_work_folder *w, struct dc_err *err)
                : -1;
 }
 
-/* --- The folder --- */
+/* --- The work directory --- */
 
 int dc_work_folder_open(struct dc_work_folder *w, const char *dir, const char *state_dir,
                         const char *fill_id, struct dc_err *err)
@@ -278,7 +296,7 @@ static int make_folder(struct dc_work_folder *w, struct dc_err *err)
 
 static int remove_folder(struct dc_work_folder *w, struct dc_err *err)
 {
-    dc_fd_close(&w->fd); /* SMB removes nothing that is open */
+    dc_fd_close(&w->fd); /* SMB cannot remove an open directory. */
     return unlinkat(w->volume, w->name, AT_REMOVEDIR) == 0
                ? 0
                : fail_in_volume("remove", w->name, err);
@@ -310,10 +328,15 @@ int dc_work_folder_begin(struct dc_work_folder *w, bool resumes, struct dc_err *
         take_back(w, err) != 0)
         return -1;
     /*
-     * Of two fills that have both found one directory empty, the later one sees the other here.
+     * Check again: if two fills both found a shared directory empty, the later one sees the
+     * other's work directory here.
      */
     if (check_empty(w, has_begun, err) != 0) {
-        if (!has_begun) /* the folder would say that a disk.img is ours */
+        /*
+         * A leftover work directory would make the next attempt treat a foreign disk.img as
+         * ours.
+         */
+        if (!has_begun)
             (void)remove_folder(w, &(struct dc_err){0});
         return -1;
     }
@@ -322,7 +345,10 @@ int dc_work_folder_begin(struct dc_work_folder *w, bool resumes, struct dc_err *
     return imitate_top(w, err) == 0 ? tree_clear(w->fd, NULL, err) : -1;
 }
 
-/* SMB cannot flush a directory. With a file, a server's journal flushes the moves before it. */
+/*
+ * SMB cannot flush a directory. Flushing a temporary file makes the server's journal commit the
+ * earlier renames.
+ */
 static int flush_moves(const struct dc_work_folder *w, struct dc_err *err)
 {
     if (w->content == DC_WORK_DISK || dc_fs_has(w->fd, DC_FS_SYNCS))

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/jobs/budget.c - who may have how much. */
+/* node/jobs/budget.c - grants and tracks memory reservations. */
 #include "node/jobs/budget.h"
 
 #include "base/fair.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 
-/* The agent at rest, with its spare child and the code of both. */
+/* Memory use of the idle agent and its pre-started child process, including their code. */
 #define AGENT_BYTES (32 * DC_MIB)
-/* Of the limit: for calls, waiting jobs, sockets, and pages on their way to the volumes. */
+/* One sixteenth of the limit is left for RPCs, queued jobs, sockets and dirty pages. */
 #define SLACK_SHARE   16
 #define RESERVE_SHARE 4
 
@@ -42,7 +42,7 @@ static bool can_have(const struct dc_hold *h, uint64_t bytes)
            (h->is_upload && h->held > 0) || dc_hold_is_first(h);
 }
 
-/* Under a limit that is too low for any estimate, one at a time takes its chance. */
+/* If the limit is below the estimate, one job at a time may still try to run. */
 bool dc_hold_fits(const struct dc_hold *h)
 {
     return can_have(h, h->wanted) || h->budget->held == 0;
@@ -72,7 +72,8 @@ static bool cover_engine(struct dc_memory_account *account, uint64_t bytes)
 {
     struct dc_hold *h = dc_container_of(account, struct dc_hold, account);
     struct dc_budget *b = h->budget;
-    const uint64_t all = h->beside + DC_MIN(bytes, b->bytes + 1); /* a child names any number */
+    /* Clamp the request, because it comes from an untrusted child process. */
+    const uint64_t all = h->beside + DC_MIN(bytes, b->bytes + 1);
 
     dc_monitor_lock(b->monitor);
     const bool can = can_have(h, all);

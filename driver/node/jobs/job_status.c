@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/jobs/job_status.c - what a job shows of itself, what has changed, and how others wait for a change. */
+/* node/jobs/job_status.c - reads and updates job status, and lets watchers wait for changes. */
 #include <stdlib.h>
 #include <string.h>
 

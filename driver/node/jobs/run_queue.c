@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/jobs/run_queue.c - so many fills run at once; the others wait, and namespaces have their turns in turn.
+ * node/jobs/run_queue.c - assigns run slots to queued fills, fairly across namespaces.
  *
- * Each fill that waits has a round: the present one, or that after the last one of its namespace. The
- * lowest goes first, so a namespace with one fill does not wait for all those of another one.
+ * Each queued fill has a round number: the current round, or one more than the last fill of its
+ * namespace. The lowest round runs first, so a namespace with one fill does not wait behind all
+ * fills of another.
  *
- * A turn needs memory, too: node/jobs/budget.h. Smaller fills do not pass one that lacks it,
- * or a large one would never run; but the first fill of another namespace does.
+ * A fill also needs memory (see node/jobs/budget.h). Smaller fills do not overtake one that
+ * waits for memory, which would starve it, but the first fill of another namespace may.
  *
- * One that waits has no thread. Whoever tells it to end, or ends a fill that ran, asks
- * dc_table_turn() afterwards and does what it says.
+ * Queued fills have no thread. After cancelling one or ending a running fill, call
+ * dc_table_turn() and act on the result.
  */
 #include "node/jobs/run_queue.h"
 
@@ -52,7 +53,10 @@ static bool may_run(const struct dc_job *job)
     return job->wants_turn || (job->status.waiting && job->req && !job->cancel);
 }
 
-/* The list is newest first, so the last of a round has waited longest. */
+/*
+ * Returns the matching job with the lowest round. The list is newest first, so ties go to the
+ * oldest job.
+ */
 static struct dc_job *find_next(const struct dc_table *t, bool (*may)(const struct dc_job *))
 {
     struct dc_job *found = NULL;
@@ -64,7 +68,8 @@ static struct dc_job *find_next(const struct dc_table *t, bool (*may)(const stru
 }
 
 /*
- * An upload that has paused holds its memory already, and may be what the first one waits for.
+ * Returns true if `job` may overtake `first`, which waits for memory. A paused upload always
+ * may: it already holds its memory, which `first` may be waiting for.
  */
 static bool may_pass(const struct dc_job *job, const struct dc_job *first)
 {
@@ -74,7 +79,7 @@ static bool may_pass(const struct dc_job *job, const struct dc_job *first)
            dc_hold_fits(&job->memory) && dc_hold_is_first(&job->memory);
 }
 
-/* NULL: none waits, or there is no memory for it. */
+/* Returns the next queued job for which there is enough memory, or NULL. */
 static struct dc_job *find_fitting(const struct dc_table *t)
 {
     struct dc_job *first = find_next(t, may_run), *found = NULL;
@@ -104,7 +109,7 @@ static void show_memory_wait(struct dc_table *t, struct dc_job *job, bool waits)
     dc_job_changed(t, job, true);
 }
 
-/* All that want a turn get one as soon as they ask. */
+/* Returns true if there are enough run slots for all queued jobs. */
 static bool has_room(const struct dc_table *t)
 {
     unsigned wanted = t->n_running;
@@ -205,7 +210,7 @@ int dc_table_await_turn(struct dc_table *t, struct dc_job *job, struct dc_err *e
     return has_turn ? 0 : dc_fail(err, DC_CANCELLED, 0, "the fill was cancelled");
 }
 
-/* --- Those that wait for a person --- */
+/* --- Uploads that wait for a client --- */
 
 void dc_table_rest(struct dc_table *t, struct dc_job *job)
 {
@@ -237,7 +242,7 @@ int dc_table_resume(struct dc_table *t, struct dc_job *job, uint32_t timeout_ms,
     return rc;
 }
 
-/* Under the lock. */
+/* The caller holds the table's lock. */
 static bool park_job(struct dc_table *t, struct dc_job *job, struct dc_request *req)
 {
     if (job->cancel)
@@ -249,7 +254,7 @@ static bool park_job(struct dc_table *t, struct dc_job *job, struct dc_request *
     dc_turn_leave(t, job);
     job->parked = true;
     job->req = req;
-    /* Who watches it sees that it waits for bytes. */
+    /* This phase tells watchers that the job is ready for data. */
     job->status.phase = DECANT__V1ALPHA1__FILL_PHASE__WRITING;
     job->status.progress = (struct dc_fill_progress){0};
     dc_job_changed(t, job, true);
@@ -271,7 +276,7 @@ bool dc_table_park_next(struct dc_table *t, struct dc_job *job, struct dc_reques
     bool parks = park_job(t, job, req);
     if (parks) {
         *ret = dc_turn_give(t);
-        job->refs--; /* the table has its own */
+        job->refs--; /* Cannot reach 0, because the table holds a reference. */
     }
     dc_monitor_unlock(&t->monitor);
     return parks;

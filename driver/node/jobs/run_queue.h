@@ -1,74 +1,98 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/jobs/run_queue.h - so many fills run at once. The others wait: one namespace after the other has a turn, and
- * within one those that came first.
+ * node/jobs/run_queue.h - limits how many fills run at once. Queued fills get run slots round
+ * robin by namespace, and in arrival order within a namespace.
  *
- * An upload that nobody sends anything to is parked: it wants no turn until the first bytes come.
+ * An upload job is parked, and needs no slot, until its first bytes arrive.
  */
 #pragma once
 #include "node/jobs/table.h"
 
-/* With how many run. */
+/* Error message format. The argument is the number of running fills. */
 #define DC_TURNS_TAKEN \
     "%u transfers are running on this node, which is the limit; try again soon"
 
-/* Under the table's lock: give a job its place among those that wait. */
+/* Assigns the job its position in the queue. The caller holds the table's lock. */
 void dc_turn_queue(struct dc_table *t, struct dc_job *job);
-/* ... and back, so that its namespace does not wait for a turn that it has not had. */
+/*
+ * Gives up the job's queue position, so that it does not delay later jobs of its namespace. The
+ * caller holds the table's lock.
+ */
 void dc_turn_leave(const struct dc_table *t, struct dc_job *job);
 
-/* Turns that are free go to jobs that have a thread already, and the first other one is returned. */
+/*
+ * Assigns free run slots in queue order, waking jobs that already have a thread. Returns the
+ * first job that needs a thread, or NULL. The caller holds the table's lock.
+ */
 struct dc_job *dc_turn_give(struct dc_table *t);
 
-/* An admitted job, which waits since, may have its turn; req is the table's then. */
+/* Makes an admitted job eligible to run. The table takes ownership of `req`. */
 void dc_table_queue(struct dc_table *t, struct dc_job *job, struct dc_request *req);
 
 enum dc_turn_kind {
     DC_TURN_NONE,
-    DC_TURN_RUN, /* it is the job's turn                             */
-    DC_TURN_END, /* it was asked to end while it waited: end it so    */
+    DC_TURN_RUN, /* The job got a run slot: start it. */
+    DC_TURN_END, /* The job was cancelled while queued: end it. */
 };
-/* *ret: a reference to the job whose turn it is; its req is the caller's. */
+/*
+ * Finds the next job to start or end. The caller owns the reference in `*ret` and its request.
+ */
 enum dc_turn_kind dc_table_turn(struct dc_table *t, struct dc_job **ret);
-/* It waits because others run, and not just for the moment until dc_table_turn() is asked. */
+/*
+ * Returns true if the job is queued for lack of a run slot or memory, rather than just waiting
+ * for the next dc_table_turn().
+ */
 bool dc_table_lacks_turn(struct dc_table *t, const struct dc_job *job);
 
 /*
- * A running job that only waits for somebody gives its turn away; dc_table_turn() finds whom to. Before
- * it goes on it waits for one again, as others do: DC_EXHAUSTED when none has come in timeout_ms, and then
- * it keeps its place. Both may be repeated.
+ * dc_table_rest() releases the run slot of an idle upload. Call dc_table_turn() afterwards.
+ * dc_table_resume() waits for a slot again. After `timeout_ms` it fails with DC_EXHAUSTED, but
+ * the job keeps its queue position. Both may be called repeatedly.
  */
 void dc_table_rest(struct dc_table *t, struct dc_job *job);
 int dc_table_resume(struct dc_table *t, struct dc_job *job, uint32_t timeout_ms,
                     struct dc_err *err);
 
 /*
- * A job whose run was refused memory gives back its turn and what it holds, and is the next to
- * get both. False: it could never have enough. Else ask dc_table_turn(), and then await it.
+ * Releases the run slot and memory of a job that was refused more memory, and puts it first in
+ * the queue. Returns false if the job could never get enough. Otherwise call dc_table_turn(),
+ * then dc_table_await_turn().
  */
 bool dc_table_requeue(struct dc_table *t, struct dc_job *job);
-/* DC_CANCELLED. */
+/* Blocks until the job has a run slot. Fails with DC_CANCELLED if it is cancelled first. */
 int dc_table_await_turn(struct dc_table *t, struct dc_job *job, struct dc_err *err);
 
 /*
- * An admitted job, or one whose thread is done with it, waits for a person: req is the table's. False: it
- * was asked to end, and nothing has happened.
+ * Parks an upload job, without a thread or run slot, until a client sends data. The table takes
+ * ownership of `req`. Returns false and does nothing if the job was cancelled.
  */
 bool dc_table_park(struct dc_table *t, struct dc_job *job, struct dc_request *req);
-/* The same by the job's thread; *ret as of dc_job_end_next(), after which t may be gone. Drops the reference. */
+/*
+ * Like dc_table_park(), for the job's own thread. On success, drops the reference and sets
+ * `*ret` to the next job to run. If that is NULL, `t` may already be freed.
+ */
 bool dc_table_park_next(struct dc_table *t, struct dc_job *job, struct dc_request *req,
                         struct dc_job **ret);
-/* It waits for its turn from now on; ask dc_table_turn(). False: it is not parked. */
+/*
+ * Moves a parked job to the run queue. Call dc_table_turn() afterwards. Returns false if the
+ * job was not parked.
+ */
 bool dc_table_unpark(struct dc_table *t, struct dc_job *job);
 bool dc_table_parked(struct dc_table *t, const struct dc_job *job);
-/* It was asked to end, and will do so without having begun. */
+/* Returns true if the job was cancelled while queued or parked. */
 bool dc_table_unbegun(struct dc_table *t, const struct dc_job *job);
-/* Who watches the job is reported at once of what has changed of its upload. */
+/* Notifies watchers immediately that the job's upload state has changed. */
 void dc_table_report(struct dc_table *t, struct dc_job *job);
 
-/* An admitted job begins at once, without a turn: it only reads a volume. The caller gets a reference. */
+/*
+ * Starts an admitted job that only reads a volume and so needs no run slot. Adds a reference
+ * for the caller.
+ */
 void dc_table_begin(struct dc_table *t, struct dc_job *job);
 
-/* fill_table.c: dc_job_end(); returns the job whose turn it is now, as DC_TURN_RUN, or NULL: then t may be gone. */
+/*
+ * Like dc_job_end(), but returns the next job to run. If that is NULL, `t` may already be
+ * freed.
+ */
 struct dc_job *dc_job_end_next(struct dc_table *t, struct dc_job *job,
                                const struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/jobs/table.c - which job may begin, and when one leaves the table: generations, cancellation, release. */
+/* node/jobs/table.c - admits, fences, cancels and releases jobs. */
 #include "node/jobs/table.h"
 #include "net/temporary_login.h"
 
@@ -16,7 +16,7 @@
 #include "node/jobs/run_queue.h"
 #include "node/metrics.h"
 
-/* --- The highest generation of each fill --- */
+/* --- Fences: the highest generation of each fill --- */
 
 static struct dc_fence *unlink_fence(struct dc_fences *f, const char *fill_id)
 {
@@ -31,7 +31,7 @@ static struct dc_fence *unlink_fence(struct dc_fences *f, const char *fill_id)
     return NULL;
 }
 
-/* The one not used for longest. */
+/* Unlinks the least recently used fence. */
 static struct dc_fence *unlink_oldest_fence(struct dc_fences *f)
 {
     struct dc_fence **at = &f->first;
@@ -45,7 +45,7 @@ static struct dc_fence *unlink_oldest_fence(struct dc_fences *f)
     return last;
 }
 
-/* The fence of a fill, made when it has none; NULL: out of memory. */
+/* Returns the fill's fence, creating it if needed. Returns NULL if out of memory. */
 static struct dc_fence *get_fence(struct dc_fences *f, const char *fill_id)
 {
     struct dc_fence *fence = unlink_fence(f, fill_id);
@@ -89,7 +89,7 @@ int dc_table_new(struct dc_table **ret, struct dc_err *err)
     return 0;
 }
 
-/* Out of line: inlined twice in one function, gcc 12 takes it for a use after free. */
+/* GCC 12 reports a false use-after-free if this is inlined twice in one function. */
 __attribute__((noinline)) static void unref(struct dc_job *job)
 {
     if (--job->refs > 0)
@@ -146,7 +146,7 @@ void dc_job_unref(struct dc_table *t, struct dc_job *job)
     dc_monitor_unlock(&t->monitor);
 }
 
-/* --- Under the lock --- */
+/* --- Helpers that require the table's lock --- */
 
 static bool has_ended(const struct dc_job *job)
 {
@@ -186,14 +186,14 @@ static void drop_job(struct dc_table *t, struct dc_job *job)
     *at = job->next;
     t->n_ended -= has_ended(job);
     struct dc_fence *fence = get_fence(&t->fences, job->record.fill_id);
-    if (fence) /* else nobody is told: whoever asks for it will be */
+    if (fence) /* Without a fence, watchers miss the removal until they query this fill. */
         fence->gone = t->news = ++t->change;
     unref(job);
 }
 
 /*
- * The list is newest first, so the last ended one is the oldest. Before others one that a restart has
- * ended: it is started again just so when it is not known.
+ * Evicts the oldest ended job. Prefers jobs interrupted by a restart, because the controller
+ * restarts those even if they are unknown.
  */
 static void forget_oldest(struct dc_table *t)
 {
@@ -206,7 +206,9 @@ static void forget_oldest(struct dc_table *t)
         drop_job(t, oldest);
 }
 
-/* Whether job, which may be NULL, is this very attempt, and not what is left of it or another. */
+/*
+ * Returns true if `job` is non-NULL, has this generation and is not left over from a restart.
+ */
 static bool is_this(const struct dc_job *job, int64_t generation)
 {
     return job && !job->recovering && job->record.generation == generation;
@@ -236,7 +238,7 @@ static int check_fence(struct dc_table *t, const struct dc_journal_record *r,
 
     if (!fence)
         return dc_fail(err, DC_NO_MEMORY, 0, "fence");
-    if (same) /* one that has waited for longer than fences are kept */
+    if (same) /* The fence may have been evicted while the job was waiting. */
         fence->seen = DC_MAX(fence->seen, same->record.generation);
     if (r->generation < fence->seen)
         return dc_fail(err, DC_FENCED, 0,
@@ -250,7 +252,9 @@ static int check_fence(struct dc_table *t, const struct dc_journal_record *r,
     return 0;
 }
 
-/* Uploads, or those that wait for their turn: nobody's keep others out. */
+/*
+ * Enforces the limits on uploads and queued fills, so that one namespace cannot block others.
+ */
 static int check_crowd(const struct dc_table *t, const struct dc_job *fresh, struct dc_err *err)
 {
     unsigned all = 0, own = 0;
@@ -359,7 +363,7 @@ static int cancel_job(struct dc_table *t, const char *fill_id, int64_t generatio
     return 0;
 }
 
-/* --- Outside --- */
+/* --- Public functions --- */
 
 enum dc_admit dc_table_admit(struct dc_table *t, struct dc_job *fresh,
                              struct dc_job **ret_other, struct dc_err *err)
@@ -375,7 +379,10 @@ void dc_table_recover(struct dc_table *t, struct dc_job *fresh)
     dc_monitor_lock(&t->monitor);
     struct dc_fence *fence = get_fence(&t->fences, fresh->record.fill_id);
     struct dc_job *told = find_job(t, fresh->record.fill_id);
-    /* No log knows it, so nobody has released it. No memory: told once too often. */
+    /*
+     * A job missing from the fill log cannot have been released, so report it. If out of
+     * memory, report it to be safe.
+     */
     fresh->shown = told || !fence || fence->seen == 0;
     if (fence)
         fence->seen = DC_MAX(fence->seen, fresh->record.generation);
@@ -436,7 +443,10 @@ int64_t dc_table_last_generation(struct dc_table *t, const char *fill_id)
     return seen;
 }
 
-/* The volume is its user's by now: a StartFill that was held up on its way must not write on it. */
+/*
+ * Fences all generations seen so far. The user owns the volume after a release, so a delayed
+ * StartFill must not write to it.
+ */
 static void close_fence(struct dc_fences *fences, const char *fill_id)
 {
     for (struct dc_fence *f = fences->first; f; f = f->next)

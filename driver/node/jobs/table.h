@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/jobs/table.h - the jobs that this agent knows (fills, exports, sources of clones), and who may write which volume.
+ * node/jobs/table.h - the agent's table of jobs (fills, exports and clone sources). It ensures
+ * that each volume has at most one writer.
  *
- * One monitor guards the table and what is shared of each job, and is woken at every change. Only a login's lock is taken under it.
+ * One monitor protects the table and the shared fields of each job, and is signalled on every
+ * change. Only the lock of a job's credentials may be taken while it is held.
  */
 #pragma once
 #include <stdint.h>
@@ -17,21 +19,22 @@
 #include "proto/decant.pb-c.h"
 
 /*
- * A StartFill that was held up on its way must not begin what a later call has ended. The latest
- * 4096 fills are remembered; across a restart, which cuts every connection, only those that the
- * journal names.
+ * A fence stops a delayed StartFill from restarting a fill that a later call has ended. Fences
+ * are kept for this many recent fills. A restart closes all connections, and restores only the
+ * fences recorded in the state directory.
  */
 #define DC_FENCES_MAX 4096
 
 struct dc_fence {
     char fill_id[DC_FILL_ID_MAX + 1];
-    int64_t seen;      /* by StartFill: no lower generation may start */
-    int64_t cancelled; /* or released: neither this generation nor a lower one may start */
-    uint64_t gone;     /* the table's change with which the fill left it; 0: it is there */
+    int64_t seen; /* Highest generation seen by StartFill. Lower ones are rejected. */
+    /* Highest generation cancelled or released. It and all lower ones are rejected. */
+    int64_t cancelled;
+    uint64_t gone; /* Change number at which the fill left the table, or 0. */
     struct dc_fence *next;
 };
 
-/* The one used last comes first. Zero-initialised is empty. */
+/* A list of fences, most recently used first. A zeroed struct is an empty list. */
 struct dc_fences {
     struct dc_fence *first;
     unsigned n;
@@ -39,78 +42,96 @@ struct dc_fences {
 
 struct dc_request;
 
-/* Fills that run at once, at most; each has a thread that mostly sleeps. */
+/* Maximum number of concurrent fills. Each has a thread that mostly sleeps. */
 #define DC_TABLE_RUNNING_MAX 64
-/* Fills that wait for their turn: a request each, no thread. One namespace has half at most. */
+/* Maximum number of queued fills, of which one namespace may have half. They have no thread. */
 #define DC_TABLE_WAITING_MAX 1024
-/* Fills of uploads, beside all others: 8 KiB each while nobody sends. One namespace has half at most. */
+/*
+ * Maximum number of upload jobs, of which one namespace may have half. They are counted
+ * separately, and use 8 KiB each while idle.
+ */
 #define DC_TABLE_UPLOADS_MAX 4096
-/* Ended fills that the controller has not released: beyond, the oldest are forgotten. */
+/*
+ * Maximum number of ended fills that await release by the controller. The oldest are dropped.
+ */
 #define DC_TABLE_ENDED_MAX 256
-/* All that may be shown. */
+/* Maximum number of jobs in a listing. */
 #define DC_TABLE_MAX \
     (DC_TABLE_RUNNING_MAX + DC_TABLE_WAITING_MAX + DC_TABLE_UPLOADS_MAX + DC_TABLE_ENDED_MAX)
 
-/* What stands in the journal for the volume that a job fills, if it fills none. */
+/* Placeholder driver name in the journal for jobs that have no target volume. */
 #define DC_NO_TARGET_DRIVER "lent"
 
 enum dc_job_kind {
-    DC_JOB_FILL,         /* writes a volume                                    */
-    DC_JOB_CLONE_SOURCE, /* serves a volume to the fill of another node        */
-    DC_JOB_EXPORT,       /* serves a volume to the gateway, or stores it elsewhere */
+    DC_JOB_FILL,         /* Writes a volume. */
+    DC_JOB_CLONE_SOURCE, /* Serves a volume to a fill on another node. */
+    DC_JOB_EXPORT, /* Serves a volume to the gateway, or pushes it to a bucket or registry. */
 };
 
-/* As in ExportStatus. */
+/* See the ExportStatus message for the meaning of these fields. */
 struct dc_export_progress {
     uint64_t size, read, stored, resumed;
     uint32_t retries;
     bool tree;
     char digest[DC_DIGEST_TEXT];
-    char token_digest[DC_DIGEST_TEXT]; /* "": it is not served */
+    char token_digest[DC_DIGEST_TEXT]; /* Empty unless the export serves downloads. */
     char waits[256];
-    char version[256]; /* not known after a restart */
+    char version[256]; /* The stored object's version. Lost when the agent restarts. */
 };
 
-/* What others may see of a job. */
+/* The externally visible state of a job. */
 struct dc_job_status {
     Decant__V1alpha1__FillPhase phase;
     union {
         struct dc_fill_progress progress;
-        struct dc_export_progress export; /* of DC_JOB_EXPORT */
+        struct dc_export_progress export; /* Used if the job is a DC_JOB_EXPORT. */
     };
-    struct dc_err err;   /* why it FAILED, or the latest trouble while RELEASING */
-    uint64_t elapsed_ms; /* since StartFill                                      */
-    bool waiting;        /* for its turn                                         */
-    unsigned version;    /* changes when something else here does                */
-    uint64_t change;     /* of the table, with which it did                      */
+    struct dc_err err; /* The cause in phase FAILED, or the latest detach error in RELEASING. */
+    uint64_t elapsed_ms; /* Time since StartFill. */
+    bool waiting;        /* Queued for a run slot. */
+    unsigned version;    /* Incremented on every change to this struct. */
+    uint64_t change;     /* The table's change number at the last update. */
 };
 
 struct dc_job {
-    /* Never changed after dc_table_admit(), but reach: that is the job's own thread's. */
+    /*
+     * Constant after dc_table_admit(), except that the job's thread updates the attach state.
+     */
     struct dc_journal_record record;
     enum dc_job_kind kind;
-    bool recovering; /* an earlier agent's: only detached, if it must be; ends as RESTARTED */
-    const char *refused_by; /* the driver in record that let it have no volume; NULL: none */
-    bool parks;   /* its thread's: it is done with this run, and waits for a person again */
-    char *labels; /* FillStatus.labels: its thread's until it has SUCCEEDED; owned; NULL */
-    bool upload;  /* takes what people send */
-    bool later;   /* ... and has no volume: it waits for them and never runs             */
-    struct dc_temporary_login *login[DC_LOGINS_MAX]; /* owned, emptied at its end; NULL: none */
+    /*
+     * Left over from before a restart. The job only detaches its volumes, if needed, and ends
+     * with DC_RESTARTED.
+     */
+    bool recovering;
+    /* The CSI driver that failed to attach a volume, or NULL. Points into `record`. */
+    const char *refused_by;
+    /* Set by the job's thread when the job should wait for another upload after this run. */
+    bool parks;
+    /*
+     * Owned value of FillStatus.labels, or NULL. Private to the job's thread until the job has
+     * succeeded.
+     */
+    char *labels;
+    bool upload; /* The source is an upload. */
+    bool later;  /* An upload job without a volume. It waits for a client and never runs. */
+    /* Temporary credentials, owned by the job and wiped when it ends. Entries may be NULL. */
+    struct dc_temporary_login *login[DC_LOGINS_MAX];
 
-    /* Under the table's lock. */
+    /* The following fields are protected by the table's lock. */
     struct dc_job_status status;
-    struct dc_volume_content *content; /* of an export; owned; NULL: not known */
-    struct dc_hold memory;             /* of a fill: from its turn until its run has ended */
+    struct dc_volume_content *content; /* Metadata of an exported volume, or NULL. Owned. */
+    struct dc_hold memory;             /* A fill's memory reservation, held while it runs. */
     uint64_t since_ns;
-    bool cancel, abandoned; /* abandoned: no later attempt will come          */
-    bool shown;             /* recovering: the controller has not released it */
-    bool turn;              /* it counts as running                           */
-    bool wants_turn;        /* it has a thread, which waits for one           */
-    bool parked;            /* nobody has sent anything: no turn is wanted    */
-    uint64_t round;         /* run_queue.c: in which its namespace has its turn    */
-    uint64_t news;          /* the last change that is to be reported at once     */
-    struct dc_request *req; /* while it waits; then its thread's              */
-    unsigned refs, awaited; /* awaited: by so many calls                      */
+    bool cancel, abandoned; /* `abandoned` means that there will be no further attempt. */
+    bool shown;             /* The controller has not yet released this recovered job. */
+    bool turn;              /* Holds a run slot. */
+    bool wants_turn;        /* The job's thread is waiting for a run slot. */
+    bool parked;            /* Waits for an upload to begin, and needs no run slot. */
+    uint64_t round;         /* Queue position. See run_queue.c. */
+    uint64_t news;          /* Number of the last change that watchers must get immediately. */
+    struct dc_request *req; /* Held here until a thread takes the job. */
+    unsigned refs, awaited; /* `awaited` counts the RPCs that wait for the job to end. */
     struct dc_job *next;
 };
 
@@ -118,58 +139,69 @@ struct dc_table {
     struct dc_monitor monitor;
     struct dc_job *jobs;
     struct dc_fences fences;
-    struct dc_budget memory; /* its bytes are set before the first job */
-    unsigned running_max;    /* 1 to DC_TABLE_RUNNING_MAX; set before the first job   */
-    bool single;             /* for one fill and no other; set before the first job */
-    bool begun;              /* single: there has been a fill                        */
-    unsigned n_live;         /* not ended: waiting, running or being detached        */
+    struct dc_budget memory; /* Set `memory.bytes` before adding the first job. */
+    unsigned running_max;    /* 1 to DC_TABLE_RUNNING_MAX. Set before adding the first job. */
+    bool single;             /* Accept only one fill. Set before adding the first job. */
+    bool begun;              /* At least one fill has been added. */
+    unsigned n_live;         /* Number of jobs that have not ended. */
     unsigned n_running, n_waiting, n_ended, n_pushing;
-    _Atomic bool stopping; /* changed under the lock, read without it, too */
-    uint64_t round;        /* of the last turn                                    */
-    uint64_t change, news; /* numbers changes; the last that is to be reported at once */
-    struct dc_node_metrics *metrics; /* counts; NULL: nobody does; set before the first job */
+    _Atomic bool stopping; /* Written under the lock, but may be read without it. */
+    uint64_t round;        /* Highest scheduling round that has been given a run slot. */
+    /* Numbers of the last change, and of the last one that watchers must get immediately. */
+    uint64_t change, news;
+    struct dc_node_metrics *metrics; /* May be NULL. Set before adding the first job. */
 };
 
 int dc_table_new(struct dc_table **ret, struct dc_err *err);
-void dc_table_free(struct dc_table *t); /* NULL is allowed; nothing may run any more */
+void dc_table_free(struct dc_table *t); /* Call after all jobs have ended. Accepts NULL. */
 
-/* Not yet in the table; one reference. */
+/* Creates a job with one reference, without adding it to the table. NULL if out of memory. */
 struct dc_job *dc_job_new(const struct dc_journal_record *record);
 struct dc_job *dc_job_ref(struct dc_table *t, struct dc_job *job);
 void dc_job_unref(struct dc_table *t, struct dc_job *job);
 
 enum dc_admit {
-    DC_ADMIT_NEW,   /* fresh is in the table, which has its own reference: queue it   */
-    DC_ADMIT_KNOWN, /* *ret_other is this very fill; a reference, to be dropped       */
-    DC_ADMIT_WAIT,  /* *ret_other must end first (it was told to); then ask again     */
-    DC_ADMIT_FAIL,  /* DC_FENCED, DC_EXISTS, DC_BUSY, DC_UNAVAILABLE                  */
+    /* The job was added, and the table holds its own reference. The caller must queue it. */
+    DC_ADMIT_NEW,
+    /*
+     * The same fill and generation already exists. `*ret_other` is a reference that the caller
+     * must drop.
+     */
+    DC_ADMIT_KNOWN,
+    DC_ADMIT_WAIT, /* The job in `*ret_other` is ending. Wait for it, then try again. */
+    DC_ADMIT_FAIL, /* Rejected with DC_FENCED, DC_EXISTS, DC_BUSY or DC_UNAVAILABLE. */
 };
 
-/* Decide about a StartFill. fresh has the fill, generation, driver and volume that are asked. */
+/*
+ * Decides whether to accept a StartFill. `fresh` holds the requested fill ID, generation,
+ * driver and volume.
+ */
 enum dc_admit dc_table_admit(struct dc_table *t, struct dc_job *fresh,
                              struct dc_job **ret_other, struct dc_err *err);
 
 /*
- * Tell a fill to end, and fence this generation and all older ones. *ret is a reference, or NULL
- * when nothing of the fill is known. DC_FENCED when a newer generation runs.
+ * Cancels a fill, and fences this generation and all older ones. `*ret` is a reference, or NULL
+ * if the fill is unknown. Fails with DC_FENCED if a newer generation exists.
  */
 int dc_table_cancel(struct dc_table *t, const char *fill_id, int64_t generation,
                     struct dc_job **ret, struct dc_err *err);
-/* The highest generation that was started of a fill; 0: none is known. */
+/* Returns the highest generation started for a fill, or 0 if the fill is unknown. */
 int64_t dc_table_last_generation(struct dc_table *t, const char *fill_id);
-/* Forget an ended fill. DC_PRECONDITION while it runs or waits. */
+/* Removes an ended fill. Fails with DC_PRECONDITION if it is still running or queued. */
 int dc_table_release(struct dc_table *t, const char *fill_id, struct dc_err *err);
-/* A reference, or NULL: not known, or released while it was recovered. */
+/* Returns a reference to the job, or NULL if it is unknown or was released during recovery. */
 struct dc_job *dc_table_find(struct dc_table *t, const char *fill_id);
-/* References to all that are shown, at most max; how many. */
+/* Stores references to at most `max` visible jobs in `ret`, and returns their number. */
 size_t dc_table_list(struct dc_table *t, struct dc_job **ret, size_t max);
 
-/* Refuse new fills and tell all to end. */
+/* Rejects new jobs and cancels all existing ones. */
 void dc_table_stop(struct dc_table *t);
 bool dc_table_stopping(struct dc_table *t);
-/* Wait until no job runs or waits; false when timeout_ms were too few. */
+/* Waits until all jobs have ended. Returns false on timeout. */
 bool dc_table_wait_idle(struct dc_table *t, uint32_t timeout_ms);
-/* Single: its fill has been released, and nothing of it runs. */
+/*
+ * Returns true if the table accepts only one fill, and that fill has ended and been released.
+ */
 bool dc_table_over(struct dc_table *t);
 
 /* --- A job --- */
@@ -182,69 +214,92 @@ static inline bool dc_phase_ended(Decant__V1alpha1__FillPhase phase)
 
 void dc_job_get_status(struct dc_table *t, const struct dc_job *job, struct dc_job_status *ret);
 bool dc_job_cancelled(struct dc_table *t, const struct dc_job *job);
-/* Sleep until it is cancelled or anything else changes, for timeout_ms at most. True: it is cancelled. */
+/*
+ * Sleeps until the table changes or the timeout expires. Returns true if the job is cancelled.
+ */
 bool dc_job_sleep(struct dc_table *t, const struct dc_job *job, uint32_t timeout_ms);
-/* Wait until the status is not `version` any more, or timeout_ms have passed. */
+/* Waits until the job's status version differs from `version`, or the timeout expires. */
 void dc_job_wait(struct dc_table *t, const struct dc_job *job, unsigned version,
                  uint32_t timeout_ms);
 
-/* By the job's own thread, or its fill's. */
+/* Status setters. Call them from the job's thread or from its fill's event loop. */
 void dc_job_progress(struct dc_table *t, struct dc_job *job,
                      const struct dc_fill_progress *progress);
 void dc_job_export_progress(struct dc_table *t, struct dc_job *job,
                             const struct dc_export_progress *progress);
 void dc_job_phase(struct dc_table *t, struct dc_job *job, Decant__V1alpha1__FillPhase phase);
-/* What the volume that it exports is; copied. DC_NO_MEMORY. */
+/* Stores a copy of the exported volume's metadata. Fails with DC_NO_MEMORY. */
 int dc_job_set_content(struct dc_table *t, struct dc_job *job,
                        const struct dc_volume_content *content, struct dc_err *err);
-/* Any thread. Not known: nobody has set it. */
+/* Gets the exported volume's metadata. `ret->known` is false if none was set. Thread-safe. */
 void dc_job_get_content(struct dc_table *t, const struct dc_job *job,
                         struct dc_volume_content *ret);
-/* Trouble that the job goes on in spite of. */
+/* Reports an error in the job's status without ending the job. */
 void dc_job_trouble(struct dc_table *t, struct dc_job *job, const struct dc_err *err);
 /*
- * The last word: DC_OK is SUCCEEDED. A recovered job that nobody asks for leaves the table. Drops
- * the caller's reference, since the table itself may be gone as soon as nothing runs.
+ * Ends the job, successfully if `err` is DC_OK. A recovered job that was already released
+ * leaves the table. Drops the caller's reference, because the table may be freed as soon as no
+ * job runs.
  */
 void dc_job_end(struct dc_table *t, struct dc_job *job, const struct dc_err *err);
 
-/* --- Changes, for the streams that report them --- */
+/* --- Change tracking for watch streams --- */
 
-/* What has changed after change number *since, which is set to the present one: references, at most max;
- * how many. news: only what is to be reported at once. */
+/*
+ * Stores references to at most `max` jobs that changed after change number `*since`, and
+ * returns their count. Advances `*since`. If `news` is set, only urgent changes count.
+ */
 size_t dc_table_changed(struct dc_table *t, bool news, uint64_t *since, struct dc_job **ret,
                         size_t max);
-/* Fills that have left the table after change number since, from malloc. False: not all, for lack of memory. */
+/*
+ * Lists the fills removed after change number `since`. The caller frees the list. Returns false
+ * if it is incomplete for lack of memory.
+ */
 bool dc_table_gone(struct dc_table *t, uint64_t since, Decant__V1alpha1__GoneFill ***ret,
                    size_t *ret_n);
 
-/* Under the table's lock: the job has changed, and who waits is woken. news: report it at once. */
+/*
+ * Records a change and wakes all waiters. If `news` is set, watchers report it immediately. The
+ * caller holds the table's lock.
+ */
 void dc_job_changed(struct dc_table *t, struct dc_job *job, bool news);
-/* Under the table's lock: whether the controller is told of it. */
+/* Returns true if the job is reported to the controller. The caller holds the table's lock. */
 static inline bool dc_job_shown(const struct dc_job *job)
 {
     return !job->recovering || job->shown;
 }
 
-/* --- Calls that wait for a job's end: never so many that others do not get through --- */
+/* --- Limiting the RPCs that wait for a job to end --- */
 
-/* Calls that may wait for jobs: half of the streams of a connection. One namespace has half of them. */
+/*
+ * Maximum number of RPCs waiting for jobs: half of a connection's streams, so that other calls
+ * get through. One namespace may use half of these.
+ */
 #define DC_TABLE_AWAITED_MAX 64
-/* A call may wait for the end of this job, until dc_job_awaited(). False: too many do. */
+/*
+ * Registers an RPC as waiting for this job, until dc_job_awaited(). Returns false if too many
+ * are waiting.
+ */
 bool dc_job_await(struct dc_table *t, struct dc_job *job);
 void dc_job_awaited(struct dc_table *t, struct dc_job *job);
 
-/* --- Jobs of an earlier agent, before the first call --- */
+/* --- Restoring jobs after a restart, before serving RPCs --- */
 
-/* What a fill is told to have ended with that an earlier agent began. */
+/* The error message for a fill that a restart interrupted. */
 #define DC_RESTARTED_TEXT \
     "the agent was restarted during the transfer; start it again to resume"
 
-/* The generations of a fill that were seen and cancelled. */
+/* Restores the highest started and cancelled generations of a fill. */
 void dc_table_remember(struct dc_table *t, const char *fill_id, int64_t seen,
                        int64_t cancelled);
-/* A fill that was not released. ended NULL: it ran, is shown as RESTARTED, and a StartFill of the same generation resumes it. */
+/*
+ * Restores an unreleased fill with its final status. If `ended` is NULL, the fill was
+ * interrupted: it reports DC_RESTARTED, and a StartFill of the same generation resumes it.
+ */
 void dc_table_restore(struct dc_table *t, struct dc_job *fresh,
                       const struct dc_job_status *ended);
-/* A job that is still attached: it is in the way of its fill and of its volume until it ends. */
+/*
+ * Adds a job whose volume is still attached. Until it ends, it blocks other jobs with the same
+ * fill ID or volume.
+ */
 void dc_table_recover(struct dc_table *t, struct dc_job *fresh);

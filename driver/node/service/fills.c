@@ -16,14 +16,14 @@
 
 #define FILL_ID_IS "expected 1 to %d letters, digits, '-', '_' or '.', not first"
 
-/* How long StartFill waits for an older fill to be gone: less than its caller's deadline. */
+/* How long StartFill waits for an older job to end. Shorter than the client's timeout. */
 #define START_WAIT_MS 10000u
-/* Of a job that has no volume yet, as DC_NO_TARGET_DRIVER. */
+/* Placeholder driver name for an upload job that has no volume yet. */
 #define LATER_DRIVER "later"
-/* How often a waiting handler looks whether its caller is still there. */
+/* How often a waiting handler checks whether its call was cancelled. */
 #define LOOK_MS 200u
 
-/* reply: a FillStatus or an ExportStatus, still empty. */
+/* Writes the job's status to `reply`, which is an empty FillStatus or ExportStatus. */
 static int reply_status(struct dc_agent *agent, const struct dc_job *job,
                         ProtobufCMessage *reply, struct dc_err *err)
 {
@@ -38,13 +38,13 @@ static int reply_status(struct dc_agent *agent, const struct dc_job *job,
     if (!status)
         return dc_fail(err, DC_NO_MEMORY, 0, "status");
     memcpy(reply, status, reply->descriptor->sizeof_message);
-    free(status); /* what it points to is the reply's */
+    free(status); /* The reply has taken ownership of the members. */
     return 0;
 }
 
 /*
- * Wait for a job's end; false when until_ns came first, the caller left or the agent stops. At once, too,
- * when so many calls of its namespace wait already that others might not get through: ask again.
+ * Waits for a job to end. Returns false at the deadline, if the call is cancelled, or if the
+ * agent stops. Also returns false, immediately, if too many calls are already waiting.
  */
 static bool wait_ended(struct dc_agent *agent, struct dc_rpc_call *call, struct dc_job *job,
                        uint64_t until_ns, struct dc_job_status *ret)
@@ -66,7 +66,7 @@ static bool wait_ended(struct dc_agent *agent, struct dc_rpc_call *call, struct 
     return dc_phase_ended(ret->phase);
 }
 
-/* What stands in the way of a StartFill must be gone first. */
+/* Waits for a conflicting job to end, or fails with DC_BUSY. Drops the reference to `other`. */
 static int wait_other(struct dc_agent *agent, struct dc_rpc_call *call, struct dc_job *other,
                       uint64_t until_ns, struct dc_err *err)
 {
@@ -84,7 +84,7 @@ static int wait_other(struct dc_agent *agent, struct dc_rpc_call *call, struct d
     return rc;
 }
 
-/* Nothing of it happens before a next agent would know of it. Takes req. */
+/* Records the job durably, then starts it. Takes ownership of `req`. */
 static int accept_job(struct dc_agent *agent, struct dc_job *fresh, struct dc_request *req,
                       ProtobufCMessage *reply, struct dc_err *err)
 {
@@ -106,7 +106,7 @@ static int set_logins(struct dc_job *job, const struct dc_request *req, struct d
     return 0;
 }
 
-/* Takes req, also on failure. */
+/* Takes ownership of `req`, even on failure. */
 static int admit_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc_job *fresh,
                      struct dc_request *req, ProtobufCMessage *reply, struct dc_err *err)
 {
@@ -118,7 +118,7 @@ static int admit_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc
     while ((answer = dc_table_admit(agent->table, fresh, &other, err)) == DC_ADMIT_WAIT) {
         if (dc_table_unbegun(agent->table, other))
             dc_upload_stay(agent, other);
-        dc_jobs_turn(agent); /* the other one may wait for its turn itself */
+        dc_jobs_turn(agent); /* Ends the other job if it is still queued. */
         if (wait_other(agent, call, other, until, err) != 0) {
             dc_request_free(req);
             return -1;
@@ -145,7 +145,7 @@ static int check_mode(const char *which, bool asked, bool is, struct dc_err *err
                    which, asked ? "BLOCK" : "FILESYSTEM", is ? "block device" : "directory");
 }
 
-/* What is copied is there as well, so that nothing has to be detached. */
+/* Records a worker pod's clone source, which is already attached and needs no detaching. */
 static int record_local_source(const struct dc_agent *agent, const struct dc_request *req,
                                struct dc_journal_source *ret, struct dc_err *err)
 {
@@ -162,7 +162,7 @@ static int record_local_source(const struct dc_agent *agent, const struct dc_req
                       agent->local_source_block, err);
 }
 
-/* As on a node whose drivers we may call, but that nothing has to be attached. */
+/* Builds the journal record for a worker pod that serves its already attached volume. */
 static int record_served(const struct dc_agent *agent, const struct dc_request *req,
                          struct dc_journal_record *ret, struct dc_err *err)
 {
@@ -176,7 +176,7 @@ static int record_served(const struct dc_agent *agent, const struct dc_request *
                       err);
 }
 
-/* The worker's only volume, or that of this fill. */
+/* Finds the path of this fill's volume in a worker pod. */
 static int find_local(const struct dc_agent *agent, struct dc_journal_record *ret,
                       bool *ret_block, struct dc_err *err)
 {
@@ -203,7 +203,7 @@ static int record_local(const struct dc_agent *agent, const struct dc_request *r
 {
     bool block;
 
-    /* An address may have been another worker's when it was looked up. */
+    /* The controller may have used a stale IP address that belonged to another worker pod. */
     if (agent->local_fill && strcmp(agent->local_fill, ret->fill_id) != 0)
         return dc_fail(err, DC_EXISTS, 0, "this worker is for fill %s alone, not for %s",
                        agent->local_fill, ret->fill_id);
@@ -228,7 +228,10 @@ static int record_of(const struct dc_agent *agent, const struct dc_request *req,
     (void)snprintf(ret->claim, sizeof ret->claim, "%s", req->claim);
     if (agent->local)
         return record_local(agent, req, ret, err);
-    /* Nothing is written of what is only read, or comes later: the job has a volume of its own, which is none. */
+    /*
+     * Jobs without a target volume get a unique placeholder, so that they conflict with no
+     * writer.
+     */
     const struct dc_csi_volume none = {.driver = req->kind == DC_JOB_FILL ? LATER_DRIVER
                                                                           : DC_NO_TARGET_DRIVER,
                                        .volume_id = req->id,
@@ -260,7 +263,7 @@ static int keep_logins(struct dc_job *job, struct dc_request *req, struct dc_err
     return set_logins(job, req, err);
 }
 
-/* Takes req, also on failure. */
+/* Takes ownership of `req`, even on failure. */
 static int start_job(struct dc_agent *agent, struct dc_rpc_call *call, struct dc_request *req,
                      ProtobufCMessage *reply, struct dc_err *err)
 {
@@ -321,7 +324,7 @@ static int on_start_fill(void *service, struct dc_rpc_call *call, const Protobuf
     return start_job(agent, call, req, reply, err);
 }
 
-/* Nothing of it is on this node, nor will be by this generation. */
+/* Reports an unknown fill as cancelled. Its generation is already fenced and cannot start. */
 static int reply_unknown(const Decant__V1alpha1__CancelFillRequest *req,
                          ProtobufCMessage *reply, struct dc_err *err)
 {
@@ -338,7 +341,10 @@ static int reply_unknown(const Decant__V1alpha1__CancelFillRequest *req,
     return 0;
 }
 
-/* Before it is cancelled, which it may notice at once. */
+/*
+ * Marks that the job will not be retried. Call before cancelling, which the job may notice
+ * immediately.
+ */
 static void abandon_job(struct dc_table *t, const char *fill_id, int64_t generation)
 {
     struct dc_job *job = dc_table_find(t, fill_id);
@@ -411,7 +417,10 @@ static int on_release(void *service, struct dc_rpc_call *call, const ProtobufCMe
     return 0;
 }
 
-/* What a message has no room for: who needs it asks for the one fill. */
+/*
+ * Drops upload states and error messages if the response is too large. Clients can still get
+ * them for a single fill.
+ */
 static void trim_list(Decant__V1alpha1__ListFillsResponse *r)
 {
     if (protobuf_c_message_get_packed_size(&r->base) <= DC_RPC_MAX_MESSAGE)
@@ -422,7 +431,8 @@ static void trim_list(Decant__V1alpha1__ListFillsResponse *r)
         if (fill->upload)
             decant__v1alpha1__upload_state__free_unpacked(fill->upload, NULL);
         fill->upload = NULL;
-        if (fill->error && fill->error->message[0]) /* an empty one is shared */
+        /* Empty strings are shared and read-only. */
+        if (fill->error && fill->error->message[0])
             fill->error->message[0] = '\0';
     }
 }
@@ -435,7 +445,7 @@ static int list_jobs(struct dc_agent *agent, struct dc_job *const *jobs, size_t 
         r->fills[i] = dc_fill_status_new(agent, jobs[i]);
         if (!r->fills[i])
             return dc_fail(err, DC_NO_MEMORY, 0, "list");
-        r->n_fills++; /* what is counted is freed with the reply */
+        r->n_fills++; /* Counted entries are freed with the reply. */
     }
     if (!r->fills)
         return dc_fail(err, DC_NO_MEMORY, 0, "list");

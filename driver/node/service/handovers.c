@@ -6,7 +6,7 @@
 #include "node/service/service.h"
 #include "node/state/handover_log.h"
 
-/* With these limits, an answer fits into one message. */
+/* These limits keep a response within the maximum message size. */
 #define HANDOVER_BYTES_MAX 1000
 #define KEYS_MAX           1000
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/service/objects.c - hands the calls about objects in a bucket to a confined child. */
+/* node/service/objects.c - runs the RPCs that access a bucket in a sandboxed child process. */
 #include <stdbool.h>
 
 #include "confine/task.h"

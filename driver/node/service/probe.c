@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/service/probe.c - ProbeSource: reads the head of a source, on one of the loops. */
+/*
+ * node/service/probe.c - ProbeSource: detects a source's format and size from its first bytes.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -36,7 +38,8 @@ static int fill_response(const struct dc_probe_run *p, Decant__V1alpha1__ProbeSo
                          struct dc_err *err)
 {
     if (p->has_info) {
-        const char *end = strchr(p->version, '\n'); /* see dc_probe_ask_version() */
+        /* An optional "VARIANT\n" precedes the version. See dc_probe_ask_version(). */
+        const char *end = strchr(p->version, '\n');
 
         r->format = strdup(p->info.format);
         r->validator = strdup(p->info.validator);
@@ -59,7 +62,7 @@ static int fill_response(const struct dc_probe_run *p, Decant__V1alpha1__ProbeSo
     return 0;
 }
 
-/* It has any size, and fits into every volume. */
+/* A blank source reports no size, because it fits any volume. */
 static int answer_blank(Decant__V1alpha1__ProbeSourceResponse *r, struct dc_err *err)
 {
     r->format = strdup("blank");
@@ -68,7 +71,10 @@ static int answer_blank(Decant__V1alpha1__ProbeSourceResponse *r, struct dc_err 
     return r->format && r->validator ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "probe");
 }
 
-/* The probe went into a tar or zip in search of a disk. What it has found there, or missed, does not count for an archive of files. */
+/*
+ * Returns true if the source is a tar or zip file. The probe searched it for a disk image, but
+ * the result of that search is irrelevant for unpacking files.
+ */
 static bool is_archive(const struct dc_probe_run *p)
 {
     const enum dc_err_kind kind = p->err.kind;
@@ -79,7 +85,9 @@ static bool is_archive(const struct dc_probe_run *p)
     return p->info.disk[0] || strcmp(format, "tar") == 0 || strcmp(format, "zip") == 0;
 }
 
-/* A tar is refused as a disk image, and a disk image as an archive. */
+/*
+ * Reinterprets the probe result for contentType archive: accepts archives, rejects disk images.
+ */
 static void probe_as_archive(struct dc_probe_run *p)
 {
     const char *what = p->info.inner[0] ? p->info.inner : p->info.format;
@@ -94,10 +102,13 @@ static void probe_as_archive(struct dc_probe_run *p)
                 "or not; use contentType kubevirt for disk images",
                 what);
     }
-    p->info.virtual_bytes = 0; /* what is in it shows as it comes */
+    p->info.virtual_bytes = 0; /* The unpacked size is not known in advance. */
 }
 
-/* A disk.img had room in a claim of the size that its export has recorded, also with less than the usual reserve. */
+/*
+ * Uses the size recorded with a backup. Archives and disk.img files report none, because they
+ * fitted in a PVC of the recorded size, even without the usual overhead.
+ */
 static void probe_as_exact(struct dc_probe_run *p, const Decant__V1alpha1__Exact *exact,
                            bool archive)
 {
@@ -140,7 +151,7 @@ int dc_node_probe(void *service, struct dc_rpc_call *call, const ProtobufCMessag
 
     if (dc_request_source(req->source, req->content_type, &p.spec, &made, &p.err) != 0)
         return fill_response(&p, (Decant__V1alpha1__ProbeSourceResponse *)reply, err);
-    dc_autofree const char **headers = made; /* p.spec points to it */
+    dc_autofree const char **headers = made; /* Freed on return. `p.spec` points to it. */
     (void)headers;
     if (dc_source_has(&p.spec, DC_TRAIT_UPLOAD))
         return dc_fail(err, DC_BAD_INPUT, 0, "an upload is inspected when it arrives");

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/service/status.c - a job as the message that the controller gets: a FillStatus, or an ExportStatus.
+ * node/service/status.c - converts a job to a FillStatus or ExportStatus message.
  *
- * A message is put together from borrowed parts, and copied to the heap as a whole.
+ * Each message is assembled from borrowed parts and then deep-copied to the heap.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -20,7 +20,7 @@
 #define FILL(name)   DECANT__V1ALPHA1__FILL_PHASE__##name
 #define EXPORT(name) DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_##name
 
-/* What a message points to. */
+/* Backing storage for a message under construction. */
 struct parts {
     struct dc_agent *agent;
     const struct dc_job *job;
@@ -29,7 +29,7 @@ struct parts {
     Decant__V1alpha1__VolumeContent content_message;
     Decant__V1alpha1__DiskFile disk_file;
     Decant__V1alpha1__FileStat file, directory;
-    /* Owned. */
+    /* Freed by free_parts(). */
     Decant__V1alpha1__FillError *error;
     Decant__V1alpha1__UploadState *upload;
     char *checkpoint;
@@ -37,7 +37,7 @@ struct parts {
 
 static char *borrow_text(const char *text)
 {
-    return (char *)(uintptr_t)text; /* messages do not know const; these are only read */
+    return (char *)(uintptr_t)text; /* protobuf-c lacks const, but only reads the string. */
 }
 
 static void free_parts(struct parts *p)
@@ -49,10 +49,10 @@ static void free_parts(struct parts *p)
     free(p->checkpoint);
 }
 
-/* False: out of memory. */
+/* Copies the job's status into `p`. Returns false if out of memory. */
 static bool read_job(struct parts *p)
 {
-    struct dc_err ignored = {0}; /* no memory: the only way to fail */
+    struct dc_err ignored = {0}; /* The only possible error is DC_NO_MEMORY. */
 
     dc_job_get_status(p->agent->table, p->job, &p->now);
     if (p->now.phase != FILL(FAILED))
@@ -64,7 +64,7 @@ static bool read_job(struct parts *p)
     return p->error && dc_msg_text(&p->error->refused_by, p->job->refused_by, &ignored) == 0;
 }
 
-/* --- What there is to know of a volume beside its bytes --- */
+/* --- Volume metadata --- */
 
 static Decant__V1alpha1__FileStat *describe_stat(const struct dc_file_stat *s,
                                                  Decant__V1alpha1__FileStat *ret)
@@ -78,7 +78,10 @@ static Decant__V1alpha1__FileStat *describe_stat(const struct dc_file_stat *s,
     return ret;
 }
 
-/* note: what a fill has left out. NULL: there is nothing to say. */
+/*
+ * Returns the VolumeContent message, or NULL if there is nothing to report. `note` describes
+ * what the fill omitted.
+ */
 static Decant__V1alpha1__VolumeContent *describe_content(struct parts *p, const char *note)
 {
     struct dc_volume_content *content = &p->content;
@@ -88,7 +91,7 @@ static Decant__V1alpha1__VolumeContent *describe_content(struct parts *p, const 
         return NULL;
     if (!content->known)
         (void)snprintf(content->left_out, sizeof content->left_out, "%s", note);
-    /* Names are any bytes, and messages have UTF-8. */
+    /* File names can contain any byte, but protobuf strings must be UTF-8. */
     for (char *at = content->left_out; *at; at++)
         if ((unsigned char)*at > 0x7f)
             *at = '?';
@@ -103,7 +106,7 @@ static Decant__V1alpha1__VolumeContent *describe_content(struct parts *p, const 
     return &p->content_message;
 }
 
-/* --- An export --- */
+/* --- Export status --- */
 
 static void describe_export(struct parts *p, Decant__V1alpha1__ExportStatus *ret)
 {
@@ -148,9 +151,9 @@ Decant__V1alpha1__ExportStatus *dc_export_status_new(struct dc_agent *agent,
     return dc_msg_copy(&status.base);
 }
 
-/* --- A fill --- */
+/* --- Fill status --- */
 
-/* Of a worker's one fill. */
+/* Returns true at most once per DC_CHECKPOINT_LARGE_MS, to rate-limit large checkpoints. */
 static bool is_large_due(struct dc_agent *agent)
 {
     uint64_t last = atomic_load(&agent->checkpoint_ns), now = dc_clock_ns();
@@ -170,12 +173,12 @@ char *dc_checkpoint_report(struct dc_agent *agent, const struct dc_job *job)
     return dc_steal(text);
 }
 
-/* False: out of memory. */
+/* Returns false if out of memory. */
 static bool describe_fill(struct parts *p, Decant__V1alpha1__FillStatus *ret)
 {
     struct dc_fill_progress *now = &p->now.progress;
     const struct dc_job *job = p->job;
-    struct dc_err ignored = {0}; /* no memory: the only way to fail */
+    struct dc_err ignored = {0}; /* The only possible error is DC_NO_MEMORY. */
 
     decant__v1alpha1__fill_status__init(ret);
     ret->fill_id = borrow_text(job->record.fill_id);
@@ -207,7 +210,10 @@ static bool describe_fill(struct parts *p, Decant__V1alpha1__FillStatus *ret)
         return false;
     ret->upload = p->upload;
     if (ret->phase == FILL(FAILED)) {
-        /* An upload that has begun over: see dc_upload_checkpoint(). */
+        /*
+         * Tell the controller to drop its checkpoint if the upload restarted. See
+         * dc_upload_checkpoint().
+         */
         bool unused = p->upload && p->upload->volume == DECANT__V1ALPHA1__VOLUME_USE__UNUSED;
 
         ret->starts_over =
@@ -215,7 +221,8 @@ static bool describe_fill(struct parts *p, Decant__V1alpha1__FillStatus *ret)
         return true;
     }
     ret->download_waits = now->waits;
-    ret->waits_for = (Decant__V1alpha1__FillWait)now->waits_for; /* numbered alike */
+    /* Both enums have the same values. */
+    ret->waits_for = (Decant__V1alpha1__FillWait)now->waits_for;
     p->checkpoint = p->agent->local ? dc_checkpoint_report(p->agent, job) : NULL;
     if (p->checkpoint)
         ret->checkpoint = p->checkpoint;

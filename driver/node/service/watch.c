@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/service/watch.c - WatchFill and WatchFills: streams of the status of one job, and of all. */
+/*
+ * node/service/watch.c - WatchFill and WatchFills, which stream the status of one or all jobs.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,13 +11,14 @@
 #include "node/jobs/table.h"
 #include "node/service/service.h"
 
-/* --- One job: its status now and after each change, until it has ended --- */
+/* --- WatchFill --- */
 
-/* Five a second; a change of phase is reported at once. */
+/* Minimum interval between progress updates. Phase changes are sent immediately. */
 #define PACE_MS 200u
 /*
- * Each watch keeps a worker of the server, and a stream of the controller's one connection, which has 128:
- * a quarter is left for the calls that decide. Controllers that have WatchFills do not need this.
+ * Each watch occupies a server thread and one of the 128 streams of the controller's
+ * connection. A quarter of those stay free for other calls. Controllers that use WatchFills are
+ * unaffected.
  */
 #define FILL_WATCHERS_MAX 96
 
@@ -31,7 +34,9 @@ static int send_status(struct dc_agent *agent, struct dc_rpc_call *call,
     return rc;
 }
 
-/* Sleep until the phase is another, or PACE_MS have passed and something else has changed. */
+/*
+ * Waits until the phase changes, or until something else has changed and PACE_MS have passed.
+ */
 static void await_fill_change(struct dc_agent *agent, struct dc_rpc_call *call,
                               const struct dc_job *job, const struct dc_job_status *told)
 {
@@ -89,21 +94,24 @@ int dc_node_watch(void *service, struct dc_rpc_call *call, const ProtobufCMessag
     return rc;
 }
 
-/* --- All jobs in one stream --- */
+/* --- WatchFills --- */
 
 /*
- * News (a fill that begins, ends, is in another phase or gone) are reported at once, but in one message when
- * many come together; progress waits for its time. Two marks in the table's count of changes say what was
- * told of either.
+ * Urgent changes (a fill is added, changes phase or is removed) are sent promptly, in small
+ * batches. Progress is sent less often. A watch remembers the last change number sent for each
+ * kind.
  */
 
-#define NEWS_MS     20u  /* between two messages with news */
-#define PROGRESS_MS 200u /* ... with progress             */
-/* How often a handler looks whether its caller is still there. */
+#define NEWS_MS     20u  /* Minimum interval between urgent updates. */
+#define PROGRESS_MS 200u /* Minimum interval between progress updates. */
+/* How often a handler checks whether its call was cancelled. */
 #define LOOK_MS 1000u
-/* Of a message: with an error and an upload's problem in each it stays far below 1 MiB. */
+/* Fills per message. Even with two errors per fill, a message stays well below 1 MiB. */
 #define FILLS_MAX 256u
-/* Each keeps a worker of the server. A controller has one; another one comes before the last is gone. */
+/*
+ * Each watch occupies a server thread. A controller needs one, but may reconnect before its old
+ * watch has ended.
+ */
 #define WATCHERS_MAX 8
 
 typedef Decant__V1alpha1__FillsUpdate fills_update;
@@ -111,9 +119,9 @@ typedef Decant__V1alpha1__FillsUpdate fills_update;
 struct watch {
     struct dc_agent *agent;
     struct dc_rpc_call *call;
-    struct dc_job **jobs; /* DC_TABLE_MAX places */
-    bool begun;           /* all that there was has been told */
-    uint64_t news, all;   /* changes that were told */
+    struct dc_job **jobs; /* Scratch array of DC_TABLE_MAX entries. */
+    bool begun;           /* The initial list has been sent. */
+    uint64_t news, all;   /* Last change numbers sent: urgent, and of any kind. */
     uint64_t news_ns, all_ns;
 };
 
@@ -135,7 +143,9 @@ static int add_status(struct watch *w, const struct dc_job *job, fills_update *u
     return 0;
 }
 
-/* The last message stays in *update. */
+/*
+ * Adds `n` jobs to `update`, sending it whenever it is full. The caller sends the last batch.
+ */
 static int add_all(struct watch *w, size_t n, fills_update *update, struct dc_err *err)
 {
     int rc = 0;
@@ -170,7 +180,7 @@ static void update_free(fills_update **update)
         decant__v1alpha1__fills_update__free_unpacked(*update, NULL);
 }
 
-/* What has changed; news: only what is to be reported at once. */
+/* Sends the changes since the last update, or only the urgent ones if `news` is set. */
 static int send_changes(struct watch *w, bool news, struct dc_err *err)
 {
     DC_AUTO(update_free) fills_update *update = update_new();
@@ -188,7 +198,7 @@ static int send_changes(struct watch *w, bool news, struct dc_err *err)
     }
     if (add_all(w, n, update, err) != 0)
         return -1;
-    /* After them: one that has gone meanwhile is reported as gone. */
+    /* List removals last, so that a fill removed in the meantime is reported as gone. */
     if (!first && !dc_table_gone(t, told, &update->gone, &update->n_gone))
         return dc_fail(err, DC_NO_MEMORY, 0, "update");
     w->begun = true;
@@ -196,7 +206,10 @@ static int send_changes(struct watch *w, bool news, struct dc_err *err)
     return first || update->n_fills + update->n_gone > 0 ? send_update(w, update, err) : 0;
 }
 
-/* Until something is to be told. *ret_news: no more than news. */
+/*
+ * Waits until an update is due, and sets `*ret_news` if only urgent changes are. Returns false
+ * if the watch should end.
+ */
 static bool await_change(struct watch *w, bool *ret_news)
 {
     struct dc_table *t = w->agent->table;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/state/fill_log.c - fills across restarts: one file that grows by lines and is rewritten at times.
+ * node/state/fill_log.c - an append-only log of fills that is compacted occasionally.
  *
- * Two locks: `flush` is taken before `write`. Who flushes does it for all that was written until
- * then. A line that a crash cuts off has no end of line, and was never promised to anybody.
+ * The lock order is `flush`, then `write`. One flush covers all lines written so far. A line
+ * truncated by a crash has no newline and is ignored: it was never acknowledged.
  */
 #include "node/state/fill_log.h"
 
@@ -24,30 +24,30 @@
 #include "decant/log.h"
 
 #define NAME "fills.log"
-/* Lines are far shorter than they could be; one that grows beyond is no file of ours. */
+/* A real log stays far below this size, so a larger file is rejected. */
 #define FILE_MAX (32 * DC_MIB)
 
 struct dc_fill_log {
     int dir, fd;
     pthread_mutex_t flush, write;
-    uint64_t written, flushed; /* lines, since the start                    */
-    uint64_t bytes;            /* of the file                               */
-    unsigned lines;            /* of the file                               */
-    bool flush_failed;         /* under `flush`                             */
+    uint64_t written, flushed; /* Line counts since startup. */
+    uint64_t bytes;            /* Size of the file. */
+    unsigned lines;            /* Number of lines in the file. */
+    bool flush_failed;         /* Protected by `flush`. */
 };
 
 /* --- Reading --- */
 
 struct known {
     struct dc_fill_log_entry entry;
-    uint64_t line; /* the last one that names it */
+    uint64_t line; /* Number of the last line about this fill. */
 };
 
 struct fills {
     struct known *v;
     size_t n, cap;
     uint64_t lines;
-    unsigned bad; /* lines */
+    unsigned bad; /* Number of damaged lines. */
 };
 
 static void fills_done(struct fills *f)
@@ -63,7 +63,7 @@ static struct known *fills_find(const struct fills *f, const char *fill_id)
     return NULL;
 }
 
-/* A place for one more, if need be that of the one that was named longest ago. */
+/* Returns a slot for another fill, evicting the least recently updated one if necessary. */
 static struct known *fills_room(struct fills *f)
 {
     if (f->n == DC_FILL_LOG_FILLS_MAX) {
@@ -150,7 +150,10 @@ static int open_end(struct dc_fill_log *l, struct dc_err *err)
     return 0;
 }
 
-/* One line a fill. Both locks, or nobody else has l yet. */
+/*
+ * Rewrites the log with one line per fill. The caller holds both locks, unless `l` is not
+ * shared yet.
+ */
 static int write_anew(struct dc_fill_log *l, const struct fills *f, struct dc_err *err)
 {
     dc_autobuf struct dc_buf text = DC_BUF(FILE_MAX);
@@ -176,7 +179,9 @@ static int rewrite_log(struct dc_fill_log *l, struct dc_err *err)
     return fills_load(l->dir, &f, err) == 0 ? write_anew(l, &f, err) : -1;
 }
 
-/* A line that does not fit as a whole must not stand before the next one. */
+/*
+ * Appends a line. Truncates after a short write, which would otherwise corrupt the next line.
+ */
 static int append_line(struct dc_fill_log *l, const char *line, uint64_t *ret_number,
                        struct dc_err *err)
 {
@@ -190,9 +195,9 @@ static int append_line(struct dc_fill_log *l, const char *line, uint64_t *ret_nu
         return 0;
     }
     int sys = n < 0 ? errno : ENOSPC;
+    /* Force a compaction, which drops the partial line. */
     if (n > 0 && ftruncate(l->fd, (off_t)l->bytes) != 0)
-        l->lines =
-            DC_FILL_LOG_LINES_MAX; /* what stands there is skipped, and goes with the rest */
+        l->lines = DC_FILL_LOG_LINES_MAX;
     return dc_fail(err, dc_file_kind(sys), sys, "write " NAME);
 }
 
@@ -212,7 +217,11 @@ static int flush_lines(struct dc_fill_log *l, uint64_t number, struct dc_err *er
     pthread_mutex_unlock(&l->write);
     if (!done && fdatasync(l->fd) != 0) {
         rc = dc_fail(err, dc_file_kind(errno), errno, "flush " NAME);
-        l->flush_failed = true; /* a second try would not tell: the kernel forgets */
+        /*
+         * The kernel reports a writeback error only once, so the next flush must rewrite the
+         * file.
+         */
+        l->flush_failed = true;
     }
     if (rc == 0)
         l->flushed = DC_MAX(l->flushed, all);
@@ -237,7 +246,7 @@ int dc_fill_log_add(struct dc_fill_log *l, const struct dc_fill_log_entry *entry
                    : dc_wrap(err, "write down fill %s in the state directory", entry->fill_id);
 }
 
-/* --- Up and down --- */
+/* --- Open and close --- */
 
 static void ledger_free_at(struct dc_fill_log **l)
 {
@@ -283,7 +292,7 @@ void dc_fill_log_free(struct dc_fill_log *l)
     free(l);
 }
 
-/* --- One line --- */
+/* --- Line format --- */
 
 #define TEXT(key, field)                                   \
     {                                                      \
@@ -295,7 +304,7 @@ void dc_fill_log_free(struct dc_fill_log *l)
         key, offsetof(struct dc_fill_log_entry, field), 0 \
     }
 
-/* size 0: a 64-bit number. */
+/* The JSON fields of a line. A `size` of 0 denotes a 64-bit integer, any other a string. */
 static const struct {
     const char *key;
     size_t at, size;

@@ -45,7 +45,9 @@ static int append_line(int dir, const char *line, int *ret_fd, struct dc_err *er
 int dc_handover_log_add(const char *state_dir, const json_t *handover, struct dc_err *err)
 {
     dc_autofree char *text = dc_json_text(handover);
-    /* The line break comes first, so that a line torn by a crash does not spoil the next one. */
+    /*
+     * The line break comes first, so that a line torn by a crash does not spoil the next one.
+     */
     dc_autofree char *line = text ? dc_asprintf("\n%s", text) : NULL;
     dc_autoclose int dir = open(state_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC), fd = -1;
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/state/handover_log.h - the volumes that have gone to users, remembered outside etcd.
+ * node/state/handover_log.h - records outside etcd which volumes were handed over to users.
  *
- * handovers.log in the state directory has one JSON object a line, with "version": 1 and the fields
- * of the message Handover. When it is full it replaces handovers.log.1. Any thread may call these.
+ * handovers.log in the state directory has one JSON object per line, with "version": 1 and the
+ * fields of the Handover message. When full, it is rotated to handovers.log.1. These functions
+ * are thread-safe.
  */
 #pragma once
 #include "base/text/json.h"
@@ -14,5 +15,8 @@
 /* Appends an object with a "key". On success it is on stable storage. */
 int dc_handover_log_add(const char *state_dir, const json_t *handover, struct dc_err *err);
 
-/* Replaces the value of each member of wanted by the latest handover with that key, if there is one. */
+/*
+ * Replaces the value of each member of wanted by the latest handover with that key, if there is
+ * one.
+ */
 int dc_handover_log_find(const char *state_dir, json_t *wanted, struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/state/journal.c - what is attached on this node and how far its fills are, across a crash. */
+/* node/state/journal.c - crash-safe records of attached volumes and fill progress. */
 #include "node/state/journal.h"
 
 #include <errno.h>
@@ -20,11 +20,11 @@
 #include "decant/log.h"
 
 #define VERSION    3
-#define VERSION_2  2 /* without a volume that is copied; still written for what has none */
-#define VERSION_1  1 /* without a step */
+#define VERSION_2  2 /* Still written for records without a source volume. */
+#define VERSION_1  1 /* Has no "step" field. */
 #define RECORD_MAX (16u << 10)
 #define SUFFIX     ".json"
-#define TMP        ".tmp" /* of dc_file_write() */
+#define TMP        ".tmp" /* Suffix of the temporary files of dc_file_write(). */
 #define NAME_SIZE  (DC_FILL_ID_MAX + sizeof DC_PROGRESS_SUFFIX)
 
 #define DAY_S (24 * 60 * 60)
@@ -55,7 +55,7 @@ int dc_journal_open(const char *dir, int *ret_lock, struct dc_err *err)
     return 0;
 }
 
-/* The directory, or -1. */
+/* Returns a file descriptor, or -1. */
 static int open_dir(const char *dir, struct dc_err *err)
 {
     int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -158,7 +158,10 @@ static bool read_text_member(const json_t *j, const char *key, char *ret, size_t
     return true;
 }
 
-/* Version 1 was written before the first call, and never again: each may have happened. */
+/*
+ * Parses the attach state. Version 1 records (`told` is false) have none, so assume that every
+ * step happened.
+ */
 static bool take_reach(const json_t *j, bool told, struct dc_csi_reach *ret)
 {
     const char *step = dc_json_str(j, "step"), *stages = dc_json_str(j, "stages");
@@ -210,7 +213,7 @@ static int parse_record(const char *text, struct dc_journal_record *ret, struct 
         !take_paths(j, &r.paths) || !take_reach(j, version > VERSION_1, &r.reach) ||
         (source_volume && !take_source_volume(source_volume, &r.source_volume)))
         return dc_fail(err, DC_CORRUPT, 0, "a field is missing, unknown or too long");
-    /* A detach of these would fail for ever. */
+    /* Reject invalid drivers and paths, for which detaching would fail forever. */
     if (!dc_csi_name_ok(r.driver) || !dc_csi_paths_ok(&r.paths) ||
         (source_volume &&
          (!dc_csi_name_ok(r.source_volume.driver) || !dc_csi_paths_ok(&r.source_volume.paths))))
@@ -243,7 +246,9 @@ struct load {
     void *arg;
 };
 
-/* One bad record must not keep the others from being undone. */
+/*
+ * Logs an unreadable record instead of failing, so that the other volumes are still detached.
+ */
 static void report_bad_record(const struct load *l, const char *name, const struct dc_err *why)
 {
     const struct dc_field fields[] = {{"journal", l->path}, {"record", name}, {NULL, NULL}};
@@ -255,8 +260,9 @@ static void report_bad_record(const struct load *l, const char *name, const stru
                    fields);
         return;
     }
+    /* If renaming fails, the next start reports the record again. */
     if ((size_t)snprintf(aside, sizeof aside, "%s.bad", name) < sizeof aside)
-        (void)renameat(l->dir, name, l->dir, aside); /* else the next start tells of it again */
+        (void)renameat(l->dir, name, l->dir, aside);
     dc_log_err(DC_LOG_ERROR, "node",
                "a record is damaged and set aside as .bad: what it names may still be attached",
                why, fields);
@@ -270,7 +276,7 @@ static int load_one(void *arg, const char *name, struct dc_err *err)
 
     (void)err;
     if (!dc_ends_with(name, SUFFIX))
-        return 0; /* half-written ones have another end: their CSI calls never began */
+        return 0; /* This also skips half-written records, whose CSI call was never made. */
     if (read_record(l->dir, name, &record, &own) == 0)
         l->found(l->arg, &record);
     else
@@ -289,14 +295,14 @@ int dc_journal_load(const char *dir,
     return dc_dir_each(fd, load_one, &(struct load){fd, dir, found, arg}, err);
 }
 
-/* --- How far a fill is --- */
+/* --- Fill progress --- */
 
 char *dc_progress_path(const char *dir, const char *fill_id)
 {
     return dc_asprintf("%s/%s" DC_PROGRESS_SUFFIX, dir, fill_id);
 }
 
-/* The progress goes last: the others speak of it. */
+/* In removal order. The progress file is last, because the others refer to it. */
 static const char *const progress_suffixes[] = {DC_UPLOAD_SUFFIX, DC_FILLED_SUFFIX,
                                                 DC_NAMES_SUFFIX, DC_PROGRESS_SUFFIX};
 
@@ -324,14 +330,14 @@ void dc_progress_forget(const char *dir, const char *fill_id)
 
 struct sweep {
     int dir;
-    time_t oldest; /* that stays */
+    time_t oldest; /* Files modified before this time are removed. */
 };
 
 static bool is_stale(const struct sweep *s, const char *name)
 {
     struct stat st;
 
-    if (name[0] == '.') /* no ID starts so */
+    if (name[0] == '.') /* No fill ID starts with a dot. */
         return false;
     if (dc_ends_with(name, TMP))
         return true;

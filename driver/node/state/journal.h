@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/state/journal.h - what is attached on this node and how far its fills are, across a crash.
+ * node/state/journal.h - crash-safe records of attached volumes and fill progress. They contain
+ * no secrets.
  *
- * Two files a fill, neither with a secret in it. DIR/<fill_id>.json, version 2, or 3 with a volume
- * that is copied, is what a detach needs. It is written before anything is made, and again, flushed,
- * before each CSI call with the step that the call is; it is removed after the last one. Version 1,
- * still read, was written once and says of no step: all of them may have happened.
- * DIR/<fill_id>.progress is the fill engine's own journal. It outlives a try that another one may
- * go on with, and is removed when none will.
+ * DIR/<fill_id>.json holds what is needed to detach. It is written before anything is created,
+ * rewritten and flushed before each CSI call, and removed after the last one. Its version is 2,
+ * or 3 if there is a source volume. Version 1 is still read: it records no step, so any step
+ * may have happened.
+ *
+ * DIR/<fill_id>.progress is the engine's own journal. It is kept for as long as another attempt
+ * may resume from it.
  */
 #pragma once
 #include <stdbool.h>
@@ -17,12 +19,12 @@
 #include "attach/attach.h"
 #include "decant/err.h"
 
-#define DC_FILL_ID_MAX  64 /* a UID has 36 */
+#define DC_FILL_ID_MAX  64 /* A Kubernetes UID has 36 characters. */
 #define DC_NODE_STR_MAX 256
 
-/* The volume that is copied, beside the one that is filled. */
+/* The volume that a clone or export reads. */
 struct dc_journal_source {
-    char driver[DC_NODE_STR_MAX]; /* "": there is none */
+    char driver[DC_NODE_STR_MAX]; /* Empty if the job has no source volume. */
     char volume_id[DC_NODE_STR_MAX];
     struct dc_csi_paths paths;
     struct dc_csi_reach reach;
@@ -39,80 +41,97 @@ struct dc_journal_record {
     struct dc_journal_source source_volume;
 };
 
-/* Whether id may be a file's name: letters, digits, "-", "_" and ".", not first; 1 to 64 bytes. */
+/*
+ * Returns true if `id` is safe as a file name: 1 to 64 letters, digits, "-", "_" or ".",
+ * without a leading dot.
+ */
 bool dc_fill_id_valid(const char *id);
 
 /*
- * Make dir when it is missing, for the agent alone, and lock it: what another live agent has
- * attached must not be taken for what a crash left. DC_BUSY. Closing *ret_lock unlocks.
+ * Creates `dir` with mode 0700 if needed, and locks it, so that a live agent's volumes are not
+ * mistaken for leftovers of a crash. Fails with DC_BUSY if it is locked. Close `*ret_lock` to
+ * unlock.
  */
 int dc_journal_open(const char *dir, int *ret_lock, struct dc_err *err);
 
 /*
- * On success the record is on stable storage. Replaces an older one of the same fill; on failure
- * that may be there still, or be this one already.
+ * Durably saves the record, replacing the fill's previous one. After a failure, either of the
+ * two may be on disk.
  */
 int dc_journal_save(const char *dir, const struct dc_journal_record *record,
                     struct dc_err *err);
 /*
- * The record says already that `step` is next. On the way up as dc_journal_save(); a step down that
- * cannot be written is logged and taken: the next agent would undo again what is undone, which does
- * no harm, and not detaching would.
+ * Saves `record`, which the caller has already advanced to `step`. While detaching, a write
+ * error is only logged: repeating a step after a restart is harmless, but staying attached is
+ * not.
  */
 int dc_journal_step(const char *dir, const struct dc_journal_record *record,
                     enum dc_csi_step step, struct dc_err *err);
-/* On success the removal is on stable storage. One that is not there is no error. */
+/* Durably removes the record. A missing record is not an error. */
 int dc_journal_remove(const char *dir, const char *fill_id, struct dc_err *err);
 
 /*
- * Give each record to found(). One that is damaged is renamed to <fill_id>.json.bad for a person to
- * look at, and logged: what it names may still be attached.
+ * Calls found() for each record. A damaged record is logged and renamed to <fill_id>.json.bad
+ * for an administrator, because its volume may still be attached.
  */
 int dc_journal_load(const char *dir,
                     void (*found)(void *arg, const struct dc_journal_record *record), void *arg,
                     struct dc_err *err);
 
-/* --- How far a fill is --- */
+/* --- Fill progress --- */
 
 #define DC_PROGRESS_SUFFIX ".progress"
-/* From malloc; NULL: no memory. */
+/* Returns the path of the progress file, which the caller frees, or NULL if out of memory. */
 char *dc_progress_path(const char *dir, const char *fill_id);
-/* On success the removal is on stable storage, and the fill starts over. Absent is no error. */
+/*
+ * Durably removes the progress files, so that the fill starts over. Missing files are not an
+ * error.
+ */
 int dc_progress_remove(const char *dir, const char *fill_id, struct dc_err *err);
-/* The same for a fill that nobody goes on with: what cannot be removed now is logged. */
+/* Like dc_progress_remove(), but only logs errors. For fills that will not be resumed. */
 void dc_progress_forget(const char *dir, const char *fill_id);
 
-/* What an upload keeps beside that, and what is removed with it. */
+/* The file with an upload's size and first bytes. It is removed with the progress file. */
 #define DC_UPLOAD_SUFFIX ".upload"
-/* The same of a fill of files: node/fill/filled_record.h. */
+/* The completion record of a file import. See node/fill/filled_record.h. */
 #define DC_FILLED_SUFFIX ".filled"
-/* The names that a fill has put into its volume: node/fill/work_folder.h. */
+/* The list of names that a fill moved into its volume. See node/fill/work_folder.h. */
 #define DC_NAMES_SUFFIX ".names"
 
 #define DC_PROGRESS_DAYS 7u
 /*
- * Remove what nobody has come back for in so many days, and what a crash has left half-written.
- * While no fill runs. What cannot be removed is logged.
+ * Removes progress files older than DC_PROGRESS_DAYS, and temporary files left by a crash. Call
+ * while no fill runs. Failures to remove a file are only logged.
  */
 int dc_progress_sweep(const char *dir, struct dc_err *err);
 
-/* --- worker_checkpoint.c: from where another worker goes on, as text that outlives this one's pod --- */
+/* --- worker_checkpoint.c: checkpoints that let another worker pod resume --- */
 
 /*
- * The fill engine's journal; of an upload, a line "upload TOTAL HEX" behind it: the size and the first
- * bytes, see upload.h. The controller keeps it with the hidden claim, and gives it to the next worker.
+ * A checkpoint is the text of the engine's journal. Uploads add a line "upload TOTAL HEX" with
+ * their size and first bytes (see upload.h). The controller stores it on the temporary PVC and
+ * passes it to the next worker pod.
  */
 
 /*
- * A journal has a bit for each of at most 512 Ki granules, or 4096 ranges: 130 KiB with all else. An
- * object's annotations may have 256 KiB together (Kubernetes, ValidateAnnotationsSize).
+ * A journal holds a bitmap of up to 512 Ki bits, or 4096 ranges, and so is at most 130 KiB.
+ * Kubernetes allows 256 KiB of annotations per object (ValidateAnnotationsSize).
  */
 #define DC_CHECKPOINT_MAX (144u * 1024)
-/* What is larger, of images scattered over a thousand places, is reported every DC_CHECKPOINT_LARGE_MS. */
+/*
+ * Larger checkpoints, from highly fragmented images, are reported only every
+ * DC_CHECKPOINT_LARGE_MS.
+ */
 #define DC_CHECKPOINT_SMALL    (32u * 1024)
 #define DC_CHECKPOINT_LARGE_MS 30000u
 
-/* From malloc; NULL: there is none, or no memory. The last one that was told is as good then. */
+/*
+ * Returns the checkpoint, which the caller frees. Returns NULL if there is none or memory is
+ * short. The last reported checkpoint then remains valid.
+ */
 char *dc_checkpoint_read(const char *dir, const char *fill_id, bool upload);
-/* Unless there is one. What cannot be written is logged, and the fill starts over. */
+/*
+ * Restores the progress files from a checkpoint, unless they exist. Errors are logged, and the
+ * fill then starts over.
+ */
 void dc_checkpoint_write(const char *dir, const char *fill_id, bool upload, const char *text);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/state/restart_records.c - what an agent leaves to the next one: fills without an answer, and no litter. */
+/*
+ * node/state/restart_records.c - saves and restores job outcomes across restarts, and removes
+ * leftover spill files.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -74,14 +77,17 @@ static bool restore_content(struct dc_agent *agent, struct dc_job *job,
                             const struct dc_fill_log_outcome *o)
 {
     struct dc_volume_content content = {.known = true};
-    struct dc_err ignored = {0}; /* no memory: the only way to fail */
+    struct dc_err ignored = {0}; /* The only possible error is DC_NO_MEMORY. */
 
     dc_disk_file_parse(o->disk_file, &content);
     (void)snprintf(content.left_out, sizeof content.left_out, "%s", o->message);
     return dc_job_set_content(agent->table, job, &content, &ignored) == 0;
 }
 
-/* The log has the numbers of an export under the keys of a fill, and no "image" for a tree. */
+/*
+ * Exports store their counters in the fields of a fill. An `image` of 0 denotes a directory
+ * tree.
+ */
 static void record_progress(const struct dc_job *job, const struct dc_job_status *v,
                             struct dc_fill_log_outcome *o)
 {
@@ -188,7 +194,10 @@ static void restore_fill(void *arg, const struct dc_fill_log_entry *e)
                {"fill", rec.fill_id}, {"claim", rec.claim});
         return;
     }
-    /* The source of a clone has no outcome but an error, which is the same for both. */
+    /*
+     * Restore clone sources as exports too. They always end with an error, which both kinds
+     * report in the same way.
+     */
     if (strcmp(rec.driver, DC_NO_TARGET_DRIVER) == 0)
         job->kind = DC_JOB_EXPORT;
     bool ended = e->ended == e->seen &&
@@ -203,7 +212,7 @@ int dc_restore_jobs(struct dc_agent *agent, struct dc_err *err)
     return dc_fill_log_open(agent->state_dir, restore_fill, agent, &agent->fill_log, err);
 }
 
-/* --- What fills put aside --- */
+/* --- Spill files --- */
 
 static int erase_one(void *arg, const char *name, struct dc_err *err)
 {

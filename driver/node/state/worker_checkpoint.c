@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/state/worker_checkpoint.c - a fill's journal as text that outlives the worker's pod, and back. */
+/*
+ * node/state/worker_checkpoint.c - converts between a fill's progress files and a text
+ * checkpoint that outlives the worker pod.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/tasks/backups.c - FindBackup; and AdoptBackups, which earlier controllers call. */
+/* node/tasks/backups.c - FindBackup, and AdoptBackups for older controllers. */
 #include "node/tasks/backups.h"
 
 #include <stdlib.h>
@@ -23,7 +23,10 @@ int dc_names_to_field(const json_t *names, size_t *n, char ***ret, struct dc_err
 
 /* --- FindBackup --- */
 
-/* Fails as dc_catalogue_choose() does, and with DC_CORRUPT for damage. */
+/*
+ * Finds a backup by name. Fails like dc_catalogue_choose(), or with DC_CORRUPT if it is
+ * damaged.
+ */
 static int find_named(struct dc_catalogue *c, const char *name, struct dc_backup **ret,
                       struct dc_err *err)
 {
@@ -88,7 +91,10 @@ int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *re
 
 /* --- AdoptBackups --- */
 
-/* Its caller deletes by this answer, and counts no backup as good that lacks all its volumes. */
+/*
+ * Adds a backup to the response, from which the controller decides what to delete. A damaged or
+ * suspect backup lists all its volumes as missing, so that it never counts as good.
+ */
 static int add_adopted(const struct dc_catalogue *c, const struct dc_backup *b,
                        Decant__V1alpha1__AdoptBackupsResponse *to, struct dc_err *err)
 {
@@ -98,7 +104,7 @@ static int add_adopted(const struct dc_catalogue *c, const struct dc_backup *b,
     const bool is_bad = dc_backup_damage(b)[0] || b->verdict.is_suspect;
 
     if (m)
-        to->backups[to->n_backups++] = m; /* what is counted is freed with the reply */
+        to->backups[to->n_backups++] = m; /* Counted entries are freed with the reply. */
     if (!m || !last_copies)
         return dc_fail(err, DC_NO_MEMORY, 0, "an answer");
     if (dc_backup_check_access(b, err) != 0)

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/tasks/backups.h - the calls about all backups at one url, for the table of objects.c. */
+/*
+ * node/tasks/backups.h - handlers for the RPCs that work on all backups at one URL. objects.c
+ * dispatches to them.
+ */
 #pragma once
 
 #include "base/text/json.h"
@@ -16,7 +19,10 @@ int dc_serve_find_backup(struct dc_push_object *o, const void *request, void *re
 int dc_serve_adopt_backups(struct dc_push_object *o, const void *request, void *reply,
                            struct dc_err *err);
 
-/* An array of texts as a field of a message, and a field as struct dc_names. */
+/*
+ * Copies a JSON array of strings to a repeated protobuf field. DC_NAMES_OF() wraps such a field
+ * as a struct dc_names.
+ */
 int dc_names_to_field(const json_t *names, size_t *n, char ***ret, struct dc_err *err);
 #define DC_NAMES_OF(message, field) \
     ((struct dc_names){(const char *const *)(message)->field, (message)->n_##field})

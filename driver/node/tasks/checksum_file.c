@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * node/tasks/checksum_file.c - downloads a list of checksums and finds that of an image in it.
- */
+/* node/tasks/checksum_file.c - downloads a checksum file and looks up an image in it. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,14 +13,14 @@
 #include "node/tasks/tasks.h"
 #include "source/source.h"
 
-#define LIST_MAX        ((size_t)DC_MIB) /* 5,000 lines of sha512sum */
+#define LIST_MAX        ((size_t)DC_MIB) /* Enough for 5,000 lines of sha512sum output. */
 #define LOOK_MS         200
-#define MAX_TRIES       2u /* whoever asks tries again */
+#define MAX_TRIES       2u /* Low, because the caller also retries. */
 #define NAME_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
 
 struct place {
-    char *url;        /* of the list */
-    char *image_name; /* as it is in the list */
+    char *url;        /* URL of the checksum file. */
+    char *image_name; /* The file name to look up. */
 };
 
 static void free_place(struct place *p)
@@ -31,7 +29,10 @@ static void free_place(struct place *p)
     free(p->image_name);
 }
 
-/* The query is the image's own, such as its version or its signature. Behind "#" is the region of a bucket. */
+/*
+ * Derives the checksum file's URL from the image's. Drops the query, such as a version or
+ * signature, but keeps the fragment, which holds a bucket's region.
+ */
 static int find_place(const struct dc_checksum_file *f, struct place *ret, struct dc_err *err)
 {
     const char *url = dc_source_has(f->image, DC_TRAIT_SIBLINGS) ? f->image->url : "";
@@ -46,7 +47,7 @@ static int find_place(const struct dc_checksum_file *f, struct place *ret, struc
     if (!f->name[0] || f->name[0] == '.' || f->name[strspn(f->name, NAME_CHARACTERS)])
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "expected the name of a file in the directory of the image");
-    while (strchr(" \t\r\n", url[end - 1])) /* pasted with it */
+    while (strchr(" \t\r\n", url[end - 1])) /* Trim whitespace pasted with the URL. */
         end--;
     dc_autofree char *escaped = strndup(slash + 1, end - (size_t)(slash + 1 - url));
 
@@ -58,10 +59,10 @@ static int find_place(const struct dc_checksum_file *f, struct place *ret, struc
 
 static void wake_nobody(void *arg)
 {
-    (void)arg; /* that the loop has turned is enough */
+    (void)arg; /* pull_all() polls again after every loop iteration. */
 }
 
-/* text has LIST_MAX + 1 bytes. */
+/* Reads the whole source into `text`, which must hold LIST_MAX + 1 bytes. */
 static int pull_all(const struct dc_task_call *call, struct dc_source *src, char *text,
                     size_t *ret, struct dc_err *err)
 {

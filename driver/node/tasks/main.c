@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/tasks/main.c - decant-confined: the child of decant-node. Without gRPC it starts sooner,
- * and takes less memory.
+ * node/tasks/main.c - decant-confined, the sandboxed child of decant-node. It does not link
+ * gRPC, so it starts faster and uses less memory.
  */
 #include <stdio.h>
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/tasks/objects.c - the calls about objects in a bucket, from request to reply.
+ * node/tasks/objects.c - implements the RPCs that access objects in a bucket.
  *
- * The input of the task is the number of the method and the packed request; its output is the
- * packed reply.
+ * The task's input is a one-byte method index followed by the packed request. Its output is the
+ * packed response.
  */
 #include <assert.h>
 #include <stdint.h>
@@ -30,14 +30,16 @@
 #include "store/store.h"
 
 #define MAX_TRIES 5u
-/* More than StoreObject writes, and less than a message holds. */
+/* Limit for LoadObject: more than StoreObject writes, and less than the gRPC message limit. */
 #define LOADED_MAX (1000 * DC_KIB)
 
 struct dc_object_lock dc_export_lock_of(const Decant__V1alpha1__HttpSource *to)
 {
     if (!to->lock)
         return (struct dc_object_lock){0};
-    /* One without a date has passed, and is refused. */
+    /*
+     * Clamp a missing date to 1, so that the lock is rejected as expired rather than ignored.
+     */
     return (struct dc_object_lock){DC_MIN(DC_MAX(to->lock->until, (int64_t)1), DC_LAST_DATE_S),
                                    to->lock->compliance, to->lock->duration};
 }
@@ -147,7 +149,7 @@ static int remove_backup(struct dc_push_object *o, const void *request, void *re
 
 static const struct method {
     const ProtobufCMessageDescriptor *request, *reply;
-    const char *object; /* the field of the request that names it */
+    const char *object; /* Name of the request field that specifies the object. */
     int (*serve)(struct dc_push_object *o, const void *request, void *reply,
                  struct dc_err *err);
 } methods[] = {
@@ -162,7 +164,7 @@ static const struct method {
     {METHOD(find_backup, "mark"), dc_serve_find_backup},
 };
 
-/* DC_LEN(methods): it is of none. */
+/* Returns the request's index in `methods`, or DC_LEN(methods) if it is unknown. */
 static uint8_t find_method(const ProtobufCMessage *request)
 {
     uint8_t i = 0;
@@ -253,6 +255,7 @@ int dc_objects_call(const struct dc_confine_options *options, struct dc_task_cal
         protobuf_c_message_unpack(reply->descriptor, NULL, output.len, (uint8_t *)output.data);
     if (!answer)
         return dc_task_refuse_output(err);
-    memcpy(reply, answer, reply->descriptor->sizeof_message); /* with all that it points to */
+    /* `reply` takes ownership of the members. */
+    memcpy(reply, answer, reply->descriptor->sizeof_message);
     return 0;
 }

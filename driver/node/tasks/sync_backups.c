@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/tasks/sync_backups.c - SyncBackups: all that a schedule does with its stored backups.
+ * node/tasks/sync_backups.c - SyncBackups: maintains the stored backups of a schedule.
  *
- *   read the catalogue -> adopt -> write holds and verdicts -> decide -> delete -> describe
+ *   read the catalogue -> adopt -> write holds and restore test results
+ *     -> apply retention -> delete -> report
  *
- * What the request knows of backups tells which are missed, and never makes one count as good.
+ * The request's list of known backups serves to detect missing ones. It never makes a backup
+ * count as good.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,10 +22,14 @@
 #include "rpc/fill_error.h"
 #include "rpc/msg.h"
 
-/* In one call, since the schedule stores nothing meanwhile. */
+/* Limit per call, because the schedule cannot store new backups while the call runs. */
 #define DELETIONS_MAX 50u
-#define NAMES_MAX     100u /* of unfinished and of lost backups */
-/* The latest good backups take the place of those that are deleted, and so are always read. */
+/* Maximum number of unfinished backups, and of lost ones, to report. */
+#define NAMES_MAX 100u
+/*
+ * This many of the latest good backups are always reread, bypassing the cached summary, because
+ * deleting older ones relies on them.
+ */
 #define ALWAYS_READ 3u
 #define HIDDEN                                                                            \
     "somebody has deleted it; decant backups recover --oldest-versions reads its locked " \
@@ -37,13 +43,16 @@ struct sync {
     struct dc_zone zone;
     bool is_locked;
     const char **known_names;
-    /* By the names of backups, as their places change: Backup.hold, .outdated, and why not ours. */
+    /*
+     * Values for Backup.hold, reasons why deletion is blocked, and reasons why a backup is not
+     * ours. Keyed by backup name, because the catalogue gets sorted.
+     */
     json_t *holds, *obstacles, *disowned;
     struct {
         const char *name;
         int64_t until_s;
     } locked;
-    const struct dc_backup *oldest; /* of those that can be deleted */
+    const struct dc_backup *oldest; /* The oldest backup that may be deleted. */
     unsigned deleted;
     struct dc_err failure;
 };
@@ -56,7 +65,7 @@ static const Decant__V1alpha1__Backup *find_known(const struct sync *s, const ch
     return NULL;
 }
 
-/* Out of memory, the answer lacks an explanation. */
+/* Stores `text` under the backup's name. If out of memory, the response just lacks the text. */
 static void set_word(json_t *words, const struct dc_backup *b, const char *text)
 {
     (void)dc_json_put(words, b->name, json_string(text));
@@ -70,7 +79,10 @@ static const char *get_word(const json_t *words, const struct dc_backup *b,
     return text ? text : otherwise;
 }
 
-/* A change that the store refuses keeps nobody from learning what it has. */
+/*
+ * Saves a permanent error for the response and returns 0, so that the backups are still
+ * reported. Returns -1 for retryable errors and cancellation.
+ */
 static int pass_refusal(struct sync *s, struct dc_err *err)
 {
     if (dc_err_retryable(err->kind) || err->kind == DC_CANCELLED)
@@ -115,7 +127,10 @@ static void note_damage(struct dc_backup *b, const char *problem)
     (void)snprintf(b->problem, sizeof b->problem, "%s", problem);
 }
 
-/* One that is locked and only hidden stays a backup, so that its locks are extended. */
+/*
+ * Compares a backup with the controller's record. A locked backup behind delete markers is kept
+ * as damaged, so that its locks are still extended.
+ */
 static int compare_known(struct sync *s, struct dc_backup *b, struct dc_err *err)
 {
     const Decant__V1alpha1__Backup *known = find_known(s, b->name);
@@ -172,9 +187,12 @@ static int find_own(struct sync *s, struct dc_err *err)
     return 0;
 }
 
-/* --- Holds and verdicts --- */
+/* --- Holds and restore test results --- */
 
-/* A cluster that was restored from an etcd snapshot lacks later holds, but has released none. */
+/*
+ * Requires an explicit release if the controller sends those. A cluster restored from an etcd
+ * snapshot lacks later holds, but has not released them.
+ */
 static bool is_released(const struct sync *s, const struct dc_backup *b)
 {
     const Decant__V1alpha1__Backup *known = find_known(s, b->name);
@@ -183,8 +201,8 @@ static bool is_released(const struct sync *s, const struct dc_backup *b)
 }
 
 /*
- * Only the owner of a backup places a hold on it, so a marker with another owner came with an adopted backup.
- * A marker that a person has uploaded has no owner, and stays.
+ * Only the owner of a backup places a hold on it, so a marker with another owner came with an
+ * adopted backup. A marker that a person has uploaded has no owner, and stays.
  */
 static int release_adopted_hold(const struct dc_store_folder *folder,
                                 struct dc_removed *removed, struct dc_err *err)
@@ -262,7 +280,10 @@ static bool is_outdated(const struct dc_backup *b)
     return !b->kept && b->state != DC_BACKUP_GONE;
 }
 
-/* Backups of others are read only when it matters what they need. */
+/*
+ * Applies the retention rules. Other owners' backups are read only if something is to be
+ * deleted, because they may depend on it.
+ */
 static int decide(struct sync *s, struct dc_err *err)
 {
     bool has_outdated = false;
@@ -280,7 +301,10 @@ static int decide(struct sync *s, struct dc_err *err)
     return dc_outdated_decide(&s->keeping, &s->c, err);
 }
 
-/* Versions before 0.3.0 kept the verdicts of drills in the cluster, and lost them with it. */
+/*
+ * Versions before 0.3.0 kept restore test results only in the cluster, so adopted backups may
+ * have lost them.
+ */
 static bool may_lack_verdicts(const struct sync *s)
 {
     const struct dc_backup *last = NULL;
@@ -332,8 +356,8 @@ static int delete_backup(struct sync *s, struct dc_backup *b, struct dc_err *err
 }
 
 /*
- * Hundreds may wait for their locks. The store is asked only about the oldest of them, which
- * shows whether an administrator has lifted the locks.
+ * Deletes an outdated backup if possible. Hundreds may be locked, so only the oldest is tried,
+ * which shows whether an administrator has lifted the locks.
  */
 static int prune_backup(void *arg, struct dc_backup *b, enum dc_prune_turn turn,
                         struct dc_err *err)
@@ -365,7 +389,7 @@ static int delete_outdated(struct sync *s, struct dc_err *err)
     return 0;
 }
 
-/* --- The answer --- */
+/* --- Building the response --- */
 
 static const char *name_access(const struct dc_backup *b)
 {
@@ -374,7 +398,7 @@ static const char *name_access(const struct dc_backup *b)
     return b->is_archived ? "Archived" : b->state == DC_BACKUP_UNREADABLE ? "Refused" : "";
 }
 
-/* *ret is part of the reply from the start, and so is freed with it. */
+/* Allocates a Backup message. `ret` points into the reply, which frees it even on failure. */
 static int begin_backup(const char *name, const char *outdated, Decant__V1alpha1__Backup **ret,
                         struct dc_err *err)
 {
@@ -462,7 +486,7 @@ static int describe_all(const struct sync *s, struct dc_err *err)
     return dc_msg_texts(lost, n_lost, &to->n_lost, &to->lost, err);
 }
 
-/* --- The call --- */
+/* --- Entry point --- */
 
 static int take_request(struct sync *s, struct dc_err *err)
 {
@@ -530,7 +554,8 @@ int dc_serve_sync_backups(struct dc_push_object *o, const void *request, void *r
         return -1;
     if (describe_all(&s, err) != 0)
         return -1;
-    if (protobuf_c_message_get_packed_size(reply) < DC_MIB / 2) /* else both may not fit */
+    /* Omit the summary if it might not fit in the message. */
+    if (protobuf_c_message_get_packed_size(reply) < DC_MIB / 2)
         s.reply->summary.data = dc_summary_make(&s.c, &s.reply->summary.len);
     return 0;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/tasks/tasks.c - the tasks that a child of the agent knows. */
+/* node/tasks/tasks.c - the tasks that the agent's sandboxed child can run. */
 #include "node/tasks/tasks.h"
 
 #include "push/task.h"

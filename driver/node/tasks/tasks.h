@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/tasks/tasks.h - what the agent does with users' servers beside fills: confine/task.h. */
+/*
+ * node/tasks/tasks.h - sandboxed tasks, other than fills, that contact users' servers. See
+ * confine/task.h.
+ */
 #pragma once
 #include "proto/decant.pb-c.h"
 
@@ -7,48 +10,55 @@
 #include "confine/task.h"
 #include "store/store.h"
 
-/* For dc_confined_main(). */
+/* The NULL-terminated task list to pass to dc_confined_main(). */
 extern const struct dc_task *const dc_agent_tasks[];
 
 /* --- checksum_file.c: the checksum of an image, from a file beside it on its server --- */
 
 extern const struct dc_task dc_checksum_file_task;
 
-/* The file is in the image's folder, so the image's credentials reach no other host. */
+/*
+ * A checksum file. It must be in the image's directory, so that the image's credentials go to
+ * no other host.
+ */
 struct dc_checksum_file {
-    const struct dc_source_spec *image; /* with the addresses that are denied */
+    const struct dc_source_spec *image; /* The address policy must already be applied. */
     const char *name;
     bool (*stopped)(void *arg);
     void *arg;
 };
 
 /*
- * Blocks. DC_BAD_INPUT: the image has no folder, or the name is a path. Else as a source fails.
+ * Downloads the checksum file and returns the image's checksum. Blocks. Fails with DC_BAD_INPUT
+ * if the image's URL has no directory or `name` is a path, or with a download error.
  */
 int dc_checksum_file_read(const struct dc_confine_options *options,
                           const struct dc_checksum_file *f, char ret[DC_DIGEST_TEXT],
                           struct dc_err *err);
 
-/*
- * --- objects.c: StoreObject, ReserveFolder, RemoveBackup and the other calls about a bucket
- * ---
- */
+/* --- objects.c: StoreObject, ReserveFolder, RemoveBackup and other bucket RPCs --- */
 
 extern const struct dc_task dc_objects_task;
 
-/* The lock that a destination asks for. */
+/* Returns the S3 Object Lock settings of a destination. */
 struct dc_object_lock dc_export_lock_of(const Decant__V1alpha1__HttpSource *to);
 
-/* The object that such a request names. NULL: it names none, or is another request. */
+/*
+ * Returns the object that a bucket request refers to, or NULL if it has none or is of another
+ * type.
+ */
 const Decant__V1alpha1__Source *dc_objects_source(const ProtobufCMessage *request);
 
 /*
- * Answers it in this process, with the store of that object. The caller frees *ret either way.
+ * Handles the request in this process, using `store`. The caller frees `*ret`, even on failure.
  */
 int dc_objects_serve(struct dc_store *store, const ProtobufCMessage *request,
                      ProtobufCMessage **ret, struct dc_err *err);
 
-/* Answers it in a child, into an empty reply. call: all is set but its input. */
+/*
+ * Handles the request in a sandboxed child and fills in the empty `reply`. Set every field of
+ * `call` except its input.
+ */
 int dc_objects_call(const struct dc_confine_options *options, struct dc_task_call call,
                     const ProtobufCMessage *request, ProtobufCMessage *reply,
                     struct dc_err *err);

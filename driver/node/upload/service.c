@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/upload/service.c - FindUpload and PutUpload: uploads from the gateway's side. */
+/* node/upload/service.c - FindUpload and PutUpload, which the gateway calls. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,13 +9,13 @@
 #include "base/time/clock.h"
 #include "node/upload/upload_priv.h"
 
-/* How long one call waits: for the fill to be ready, for room, for the end. */
+/* How long a call waits for the fill to be ready, for buffer space, or for the result. */
 #define WAIT_MS 10000u
-/* ... and of that for a turn, when as many fills run as may. */
+/* How much of WAIT_MS a call may spend waiting for a run slot. */
 #define TURN_MS 5000u
-/* Calls that may wait for that: half of the streams of a gateway's connection. */
+/* Maximum number of waiting calls: half of the streams of a gateway's connection. */
 #define WAITING_MAX 64
-/* How often it looks whether the fill waits for the first bytes again. */
+/* How often a waiting call checks whether the job has been parked again. */
 #define LOOK_NS (100 * DC_NS_PER_MS)
 static int reply_state(struct dc_upload *u, ProtobufCMessage *reply, struct dc_err *err)
 {
@@ -24,7 +24,7 @@ static int reply_state(struct dc_upload *u, ProtobufCMessage *reply, struct dc_e
                : dc_fail(err, DC_NO_MEMORY, 0, "state of an upload");
 }
 
-/* --- Finding --- */
+/* --- FindUpload --- */
 
 static struct dc_upload *find_upload(struct dc_agent *agent, const char *name,
                                      const char *fill_id, struct dc_err *err)
@@ -53,9 +53,9 @@ static int on_find(void *service, struct dc_rpc_call *call, const ProtobufCMessa
     return rc;
 }
 
-/* --- Putting --- */
+/* --- PutUpload --- */
 
-/* The field data of PutUploadRequest, which stays where gRPC has received it. */
+/* Field number of PutUploadRequest.data, which is read in place from gRPC's buffers. */
 #define BULK   6u
 #define PIECES 64
 
@@ -63,10 +63,10 @@ struct put {
     struct dc_agent *agent;
     struct dc_rpc_call *call;
     const Decant__V1alpha1__PutUploadRequest *req;
-    size_t len; /* of data */
+    size_t len; /* Number of data bytes in the request. */
     struct dc_upload *u;
     uint64_t until_ns;
-    unsigned run; /* the run that it is about */
+    unsigned run; /* The engine run that this call feeds. */
 };
 
 static int check_put(const struct put *p, struct dc_err *err)
@@ -86,7 +86,9 @@ static int check_put(const struct put *p, struct dc_err *err)
     return 0;
 }
 
-/* Under the lock. Is this sender the one? Nobody else is from then on. */
+/*
+ * Makes this client the upload's only sender, or fails with DC_BUSY. Requires the uploads lock.
+ */
 static int take_hold(struct put *p, struct dc_err *err)
 {
     struct dc_upload *u = p->u;
@@ -107,7 +109,7 @@ static bool is_over(const struct put *p)
     return p->u->done || p->u->gone || p->u->run != p->run;
 }
 
-/* Under the lock: let the engine fail, so that it is run again. */
+/* Makes the current engine run fail, so that a new one starts. Requires the uploads lock. */
 static void restart_fill(struct dc_upload *u)
 {
     struct dc_err why = {0};
@@ -123,7 +125,8 @@ static bool has_bytes(struct dc_upload *u)
     struct dc_push_source_state s;
 
     dc_push_source_get_state(u->push_source, &s);
-    return s.wanted > 0 || s.ended || s.total > 0; /* also what was announced and never sent */
+    /* A declared size counts even if no data has arrived. */
+    return s.wanted > 0 || s.ended || s.total > 0;
 }
 
 static bool has_data(const struct put *p)
@@ -131,7 +134,10 @@ static bool has_data(const struct put *p)
     return p->len > 0 || p->req->last;
 }
 
-/* Under the lock: nobody's half-sent uploads keep others out. */
+/*
+ * Limits unfinished uploads, so that one namespace cannot block others. Requires the uploads
+ * lock.
+ */
 static int check_open(const struct put *p, struct dc_err *err)
 {
     unsigned all = 0, own = 0;
@@ -149,8 +155,8 @@ static int check_open(const struct put *p, struct dc_err *err)
 }
 
 /*
- * Under the lock, which it lets go of: the first bytes make it a fill like others, that needs its turn; and
- * before that its volume, if it has none.
+ * Queues a parked job when its first bytes arrive, or asks the controller for a volume if it
+ * has none. Requires the uploads lock, and releases it temporarily.
  */
 static int wake_fill(struct put *p, struct dc_err *err)
 {
@@ -170,13 +176,13 @@ static int wake_fill(struct put *p, struct dc_err *err)
     return 0;
 }
 
-/* Under the lock. */
+/* Requires the uploads lock. */
 static bool lacks_turn(const struct put *p)
 {
     return p->u->job && dc_table_lacks_turn(p->agent->table, p->u->job);
 }
 
-/* Under the lock. */
+/* Fails with the reason why the upload cannot accept data. Requires the uploads lock. */
 static int fail_unready(const struct put *p, struct dc_err *err)
 {
     if (p->u->gone)
@@ -188,7 +194,10 @@ static int fail_unready(const struct put *p, struct dc_err *err)
     return dc_fail(err, DC_UNAVAILABLE, 0, "the volume is not ready yet; try again");
 }
 
-/* Under the lock: do so many calls wait that those of others might not get through? */
+/*
+ * Returns true if one more waiting call could block other namespaces. Requires the uploads
+ * lock.
+ */
 static bool is_crowded(const struct put *p)
 {
     unsigned all = 0, own = 0;
@@ -218,8 +227,8 @@ static int wait_a_while(struct put *p, struct dc_err *err)
 }
 
 /*
- * Under the lock: a push source that is not about to go. *ret NULL: the fill waits for the first bytes, which
- * these are not, or it is done.
+ * Waits for a usable push source. Sets `*ret` to NULL if the upload is done, or if the job is
+ * parked and this request does not start it. Requires the uploads lock.
  */
 static int await_push_source(struct put *p, struct dc_push_source **ret, struct dc_err *err)
 {
@@ -231,7 +240,10 @@ static int await_push_source(struct put *p, struct dc_push_source **ret, struct 
 
         bool first = has_data(p) && p->req->offset == 0;
 
-        /* Another one may not be promised while a checkpoint of the last one is kept. */
+        /*
+         * If the controller may have a checkpoint of the previous upload, wake the job to
+         * discard it before accepting a new upload.
+         */
         if (parked && !first && !(u->kept && (p->req->begin || p->req->discard)))
             return 0;
         if (u->gone || !is_patient(p))
@@ -243,7 +255,10 @@ static int await_push_source(struct put *p, struct dc_push_source **ret, struct 
     return 0;
 }
 
-/* Under the lock. The push source, to be used until let_go(); NULL: see await_push_source(). */
+/*
+ * Acquires the push source until let_go(). `*ret` may be NULL, as for await_push_source().
+ * Requires the uploads lock.
+ */
 static int use_inlet(struct put *p, struct dc_push_source **ret, struct dc_err *err)
 {
     struct dc_upload *u = p->u;
@@ -270,14 +285,14 @@ static void let_go(struct put *p)
     dc_monitor_unlock(&all->monitor);
 }
 
-/* Who sends needs a turn, also after a pause. */
+/* Ensures that the job has a run slot before it accepts data, also after a pause. */
 static int activate_fill(struct put *p, struct dc_err *err)
 {
     struct dc_uploads *all = &p->agent->uploads;
 
     if (!has_data(p))
         return 0;
-    /* The job stays, as the push source is used; only its one sender sets `active`. */
+    /* Using the push source keeps the job alive, and only the single sender sets `active`. */
     dc_monitor_lock(&all->monitor);
     uint32_t ms = is_crowded(p) ? 0 : TURN_MS;
     dc_monitor_unlock(&all->monitor);
@@ -290,7 +305,9 @@ static int activate_fill(struct put *p, struct dc_err *err)
     return 0;
 }
 
-/* As many as there is room for in time. *ret: how it stands then. */
+/*
+ * Feeds as much data as fits before the timeout. `*ret` is the push source's resulting state.
+ */
 static int put_data(struct put *p, struct dc_push_source *in, struct dc_push_source_state *ret,
                     struct dc_err *err)
 {
@@ -308,7 +325,10 @@ static int put_data(struct put *p, struct dc_push_source *in, struct dc_push_sou
     return 0;
 }
 
-/* Until the piece before this one, which is on its way, is in; somebody else may send by then. */
+/*
+ * Waits for the preceding chunk if this one arrived early, then checks that no other client has
+ * taken over.
+ */
 static int await_turn(struct put *p, struct dc_push_source *in, struct dc_err *err)
 {
     struct dc_uploads *all = &p->agent->uploads;
@@ -339,7 +359,7 @@ static int put_bytes(struct put *p, struct dc_push_source *in, struct dc_err *er
         return -1;
     dc_push_source_get_state(in, &s);
     if (s.closed || s.wanted != req->offset)
-        return 0; /* the state says which byte is wanted */
+        return 0; /* The response tells the client which offset is expected. */
     if (!s.ready)
         return dc_fail(err, DC_UNAVAILABLE, 0, "the volume is not ready yet; try again");
     if ((first || total > 0) && dc_push_source_total(in, total, err) != 0)
@@ -348,14 +368,14 @@ static int put_bytes(struct put *p, struct dc_push_source *in, struct dc_err *er
         return -1;
     if (put_data(p, in, &s, err) != 0)
         return -1;
-    if (!p->u->noted) /* set by senders alone, of which there is one */
+    if (!p->u->noted) /* No lock is needed, because only the single sender sets this flag. */
         dc_upload_note(p->u, in);
     if (req->last && s.wanted == req->offset + p->len && !s.closed)
         return dc_push_source_end(in, err);
     return 0;
 }
 
-/* All has come: the answer is how the fill ends, or that it has not ended yet. */
+/* After the last byte, waits for the fill's result or for the call's deadline. */
 static void await_end(struct put *p)
 {
     struct dc_uploads *all = &p->agent->uploads;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/upload/upload.c - fills that wait for what people send: from the fill's side. */
+/* node/upload/upload.c - the state of uploads, and its handling on the job's thread. */
 #include "node/upload/upload.h"
 
 #include <errno.h>
@@ -21,7 +21,7 @@
 #include "node/upload/upload_priv.h"
 #include "rpc/fill_error.h"
 
-/* A sender that has said nothing for so long needs no turn. */
+/* An upload loses its run slot after its client has been idle for this long. */
 #define LEFT_NS      (15 * DC_NS_PER_S)
 #define BUFFER_BYTES (1u << 20)
 #define NOTE_MAX     (4 * DC_PUSH_SOURCE_HEAD_BYTES)
@@ -44,13 +44,13 @@ void dc_uploads_done(struct dc_uploads *all)
         struct dc_upload *u = all->first;
 
         all->first = u->next;
-        u->refs -= u->stays; /* there is no job that has the other one */
+        u->refs -= u->stays; /* No job exists to drop the second reference. */
         unref_upload(u);
     }
     dc_monitor_done(&all->monitor);
 }
 
-/* --- The list; under the lock --- */
+/* --- The list of uploads, protected by its monitor --- */
 
 static void drop_upload(struct dc_uploads *all, struct dc_upload *u)
 {
@@ -64,7 +64,7 @@ static void drop_upload(struct dc_uploads *all, struct dc_upload *u)
     unref_upload(u);
 }
 
-/* Newest first, so the last one that is done is the oldest. */
+/* Drops the oldest completed upload. The list is newest first. */
 static void drop_oldest_done(struct dc_uploads *all)
 {
     struct dc_upload *oldest = NULL;
@@ -102,7 +102,7 @@ void dc_upload_unref(struct dc_uploads *all, struct dc_upload *u)
     dc_monitor_unlock(&all->monitor);
 }
 
-/* --- What is known of the first bytes, across a crash: "TOTAL HEX" --- */
+/* --- The resume file: the upload's size and first bytes, as "TOTAL HEX" --- */
 
 static void note_name(const struct dc_upload *u, char ret[DC_FILL_ID_MAX + 16])
 {
@@ -125,7 +125,7 @@ static char *note_text(struct dc_push_source *in)
 
     dc_push_source_get_state(in, &s);
     if (n == 0 || s.total == 0)
-        return NULL; /* not yet, or nothing that could be gone on with */
+        return NULL; /* Resuming needs both the first bytes and the total size. */
     dc_buf_addf(&text, "%llu ", (unsigned long long)s.total);
     for (size_t i = 0; i < n; i++)
         dc_buf_addf(&text, "%02x", head[i]);
@@ -174,7 +174,10 @@ static bool note_parse(const char *text, uint64_t *ret_total, uint8_t *ret_head)
     return *ret_total >= DC_PUSH_SOURCE_HEAD_BYTES;
 }
 
-/* What an earlier agent has left; nothing of it when anything is wrong with it. */
+/*
+ * Loads the saved size and first bytes. Returns the length of `ret_head`, or 0 if the file is
+ * missing or invalid.
+ */
 static size_t note_load(const struct dc_upload *u, uint64_t *ret_total, uint8_t *ret_head)
 {
     char name[DC_FILL_ID_MAX + 16];
@@ -191,9 +194,9 @@ static size_t note_load(const struct dc_upload *u, uint64_t *ret_total, uint8_t 
     return DC_PUSH_SOURCE_HEAD_BYTES;
 }
 
-/* --- The fill's own thread --- */
+/* --- Called on the job's thread --- */
 
-/* Under the lock. */
+/* The caller holds `all->monitor`. */
 static struct dc_upload *find_job(const struct dc_uploads *all, const struct dc_job *job)
 {
     struct dc_upload *u = all->first;
@@ -237,7 +240,7 @@ bool dc_upload_await(struct dc_agent *agent, struct dc_job *job, struct dc_reque
     uint64_t total;
 
     if (dc_upload_open(agent, job, req->msg, &u, &ignored) != 0)
-        return false; /* its own thread tries again */
+        return false; /* The job's thread will retry. */
     if (checkpoint[0])
         dc_checkpoint_write(agent->state_dir, u->fill_id, true, checkpoint);
     bool resumes = note_load(u, &total, head) > 0;
@@ -262,7 +265,7 @@ void dc_upload_stay(struct dc_agent *agent, const struct dc_job *job)
     dc_monitor_unlock(&all->monitor);
 }
 
-/* Under the lock: what has stayed of an earlier job of this fill. */
+/* Finds an upload kept from an earlier job of this fill. The caller holds `all->monitor`. */
 static struct dc_upload *find_stay(const struct dc_uploads *all, const char *fill_id)
 {
     struct dc_upload *u = all->first;
@@ -277,7 +280,7 @@ void dc_upload_drop(struct dc_agent *agent, const char *fill_id)
     dc_monitor_lock(&agent->uploads.monitor);
     struct dc_upload *u = find_stay(&agent->uploads, fill_id);
     if (u)
-        u->stays = false; /* nobody else closes it */
+        u->stays = false; /* Keeps other threads from closing it too. */
     dc_monitor_unlock(&agent->uploads.monitor);
     if (u)
         dc_upload_close(u, NULL);
@@ -288,7 +291,7 @@ void dc_upload_forget(struct dc_agent *agent, const struct dc_job *job)
     dc_monitor_lock(&agent->uploads.monitor);
     struct dc_upload *u = find_job(&agent->uploads, job);
     dc_monitor_unlock(&agent->uploads.monitor);
-    if (u) /* nobody else closes it */
+    if (u) /* Safe without the lock, because only this job closes its upload. */
         dc_upload_close(u, NULL);
 }
 
@@ -317,8 +320,8 @@ int dc_upload_open(struct dc_agent *agent, struct dc_job *job,
 }
 
 /*
- * The next worker would go on with an upload that is over, and put the rest of this one behind it: the
- * controller has to forget that first.
+ * Fails with DC_RESTARTED if a new upload begins while the controller may have the previous
+ * one's checkpoint. Otherwise the next worker pod could mix data from both uploads.
  */
 static int check_kept(struct dc_upload *u, bool goes_on, struct dc_err *err)
 {
@@ -351,7 +354,7 @@ int dc_upload_begin(struct dc_upload *u, struct dc_push_source **ret, struct dc_
     u->run++;
     u->open = true;
     u->active = u->restart = u->left = u->wanted = u->resumes = false;
-    u->heard_ns = dc_clock_ns(); /* who has sent the first bytes is at it still */
+    u->heard_ns = dc_clock_ns(); /* The client that woke the job counts as active. */
     u->noted = start.head_len > 0;
     dc_monitor_wake_all(&all->monitor);
     dc_monitor_unlock(&all->monitor);
@@ -359,7 +362,10 @@ int dc_upload_begin(struct dc_upload *u, struct dc_push_source **ret, struct dc_
     return 0;
 }
 
-/* Is it the upload that was wrong? Without one it cannot be. */
+/*
+ * Returns true for errors that the uploaded data can cause. Meaningful only if data has
+ * arrived.
+ */
 static bool is_content(const struct dc_err *err)
 {
     switch ((int)err->kind) {
@@ -388,7 +394,7 @@ static void log_again(const struct dc_upload *u, const struct dc_err *err)
                    fields);
 }
 
-/* Under the lock. */
+/* Decides what follows an engine run. Requires the uploads lock. */
 static enum dc_upload_next next_of(const struct dc_upload *u, const struct dc_err *err)
 {
     if (err->kind == DC_OK || dc_job_cancelled(u->agent->table, u->job))
@@ -414,7 +420,7 @@ enum dc_upload_next dc_upload_over(struct dc_upload *u, struct dc_err *err)
         u->problem = *err;
         dc_err_advise(&u->problem, DC_FOR_UPLOAD);
         u->sender[0] = '\0';
-        u->run++; /* the next one begins with the next upload: who waits for this one's end is told */
+        u->run++; /* Tells waiting calls that this run has ended. */
         dc_monitor_wake_all(&all->monitor);
     }
     u->open = next == DC_UPLOAD_AGAIN;
@@ -447,7 +453,8 @@ bool dc_upload_check_idle(struct dc_upload *u)
     if (u->users == 0 && !u->restart && !s.ended && !s.closed &&
         dc_clock_ns() - u->heard_ns > LEFT_NS) {
         rests = s.wanted > 0;
-        if (rests) { /* under the lock: who sends now takes a turn again */
+        /* Done under the lock, so that a client that resumes acquires a new run slot. */
+        if (rests) {
             dc_table_rest(u->agent->table, u->job);
             u->active = false;
         } else {
@@ -479,9 +486,9 @@ void dc_upload_close(struct dc_upload *u, const char *digest)
     dc_monitor_unlock(&all->monitor);
 }
 
-/* --- What is reported of an upload: to its sender, and with the status of its fill --- */
+/* --- Upload state for the client and the controller --- */
 
-/* A sender that has said nothing for so long is gone. */
+/* Another client may take over after the sender has been idle for this long. */
 #define SILENT_NS (5 * DC_NS_PER_S)
 
 bool dc_upload_busy(const struct dc_upload *u)
@@ -494,7 +501,7 @@ bool dc_upload_takes_ahead(const struct dc_upload *u, const struct dc_push_sourc
     return s->ready && s->wanted >= DC_PUSH_SOURCE_HEAD_BYTES && (u->noted || s->total == 0);
 }
 
-/* Under the lock. */
+/* Requires the uploads lock. */
 static Decant__V1alpha1__VolumeUse volume_use(const struct dc_upload *u)
 {
     if (u->stays)
@@ -505,7 +512,7 @@ static Decant__V1alpha1__VolumeUse volume_use(const struct dc_upload *u)
                                    : DECANT__V1ALPHA1__VOLUME_USE__NOT_YET;
 }
 
-/* Under the lock, but for the texts. */
+/* Fills in all fields except the strings. Requires the uploads lock. */
 static void state_take(struct dc_upload *u, Decant__V1alpha1__UploadState *ret)
 {
     struct dc_push_source_state s = {0};
@@ -591,7 +598,9 @@ char *dc_upload_checkpoint(struct dc_agent *agent, const struct dc_job *job)
         return NULL;
     dc_autofree char *text = dc_checkpoint_read(agent->state_dir, job->record.fill_id, true);
     dc_monitor_lock(&all->monitor);
-    /* Else the two files may be of two uploads. */
+    /*
+     * If the run changed meanwhile, the two checkpoint files may belong to different uploads.
+     */
     bool same = u->run == run && u->noted && !u->restart;
     u->kept |= same && text;
     dc_monitor_unlock(&all->monitor);

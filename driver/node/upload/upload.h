@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/upload/upload.h - fills that wait for what people send, and who sends it.
+ * node/upload/upload.h - fills whose data a client uploads.
  *
- *   await -> the first bytes, a turn, a thread -> open -> (begin -> a sender puts bytes -> over)... -> close
+ *   dc_upload_await() -> the first bytes arrive -> dc_upload_open()
+ *     -> (dc_upload_begin() -> data -> dc_upload_over())... -> dc_upload_close()
  *
- * Until somebody sends, a fill is no more than its place in the list: no thread, no turn, and nothing of
- * its volume is on the node. One that was started without a volume says so when somebody does; the
- * controller starts it again with one, and the upload, its sender and what is known of it pass on.
+ * Until a client sends data, the job is only a list entry, without a thread, run slot or staged
+ * volume. A job that was started without a volume requests one at that point. The controller
+ * then restarts it with a volume, and the new job inherits the upload's state and sender.
  *
- * One run of the engine is from begin to over. What was sent and is of no use (damaged, too large, not
- * what its checksum says) ends the run and not the fill: another upload is awaited, and the sender
- * is told why. When a sender wants to start over, the next run begins at once.
+ * Bad data (corrupt, too large, or with the wrong checksum) ends the engine run but not the
+ * job. The client gets the error, and the job waits for another upload. If the client starts
+ * over, the next run begins immediately.
  *
- * So that a killed agent can go on with a raw image, the size of the upload and its first bytes are in
- * a file beside the fill's journal.
+ * The upload's size and first bytes are saved next to the fill's journal, so that a raw image
+ * can resume after a crash.
  */
 #pragma once
 #include <stdint.h>
@@ -27,66 +28,84 @@
 struct dc_agent;
 struct dc_upload;
 
-#define DC_UPLOADS_OPEN_MAX \
-    512 /* begun and not finished: each has a thread, that sleeps when nobody sends */
-#define DC_UPLOADS_DONE_MAX 128 /* that have succeeded, for those who ask afterwards */
+/*
+ * Maximum number of unfinished uploads. Each has a thread, which sleeps while the client is
+ * idle.
+ */
+#define DC_UPLOADS_OPEN_MAX 512
+/* Number of successful uploads remembered for later status queries. */
+#define DC_UPLOADS_DONE_MAX 128
 #define DC_UPLOAD_DATA_MAX  (960u * 1024)
 
 struct dc_uploads {
-    struct dc_monitor monitor; /* the push sources' are taken under it, and the table's */
+    /* Push source locks and the job table's lock may be taken while this is held. */
+    struct dc_monitor monitor;
     struct dc_upload *first;
     unsigned n_done;
 };
 
 void dc_uploads_init(struct dc_uploads *all);
-void dc_uploads_done(struct dc_uploads *all); /* no fill runs any more */
+void dc_uploads_done(struct dc_uploads *all); /* Call after all fills have ended. */
 
 /*
- * An admitted fill waits for the first bytes. False: it needs its turn at once, as an earlier agent has
- * left some, or as it was asked to end. On success req is taken.
+ * Parks an admitted job until its first bytes arrive, and takes ownership of `req`. Returns
+ * false, leaving `req` with the caller, if the job must be queued instead, for example to
+ * resume or because it was cancelled.
  */
 bool dc_upload_await(struct dc_agent *agent, struct dc_job *job, struct dc_request *req);
-/* The job ends, and its upload, with its sender, waits for the next one of this fill. */
+/*
+ * Detaches the upload from a job that is ending, and keeps it and its sender for the fill's
+ * next job.
+ */
 void dc_upload_stay(struct dc_agent *agent, const struct dc_job *job);
-/* There will be none. */
+/* Discards an upload kept by dc_upload_stay(), when no further job will come. */
 void dc_upload_drop(struct dc_agent *agent, const char *fill_id);
-/* The job ends, whatever it has come to. */
+/* Closes the job's upload if it is still open. Call whenever the job ends. */
 void dc_upload_forget(struct dc_agent *agent, const struct dc_job *job);
 
-/* --- By the fill's own thread --- */
+/* --- Called on the job's thread --- */
 
-/* What dc_upload_await() has made, or else a new one. */
+/* Returns the upload that already exists for this fill, or creates one. */
 int dc_upload_open(struct dc_agent *agent, struct dc_job *job,
                    const Decant__V1alpha1__StartFillRequest *msg, struct dc_upload **ret,
                    struct dc_err *err);
-/* A push source for the next run, until dc_upload_over(). */
+/* Creates the push source for the next engine run. It is valid until dc_upload_over(). */
 int dc_upload_begin(struct dc_upload *u, struct dc_push_source **ret, struct dc_err *err);
 enum dc_upload_next {
     DC_UPLOAD_ENDS,
-    DC_UPLOAD_AGAIN,  /* run it again: its sender starts over                              */
-    DC_UPLOAD_AWAITS, /* another upload is awaited, for as long as it takes: dc_table_park() */
+    DC_UPLOAD_AGAIN,  /* The client is starting over: run the engine again. */
+    DC_UPLOAD_AWAITS, /* Wait for another upload, using dc_table_park(). */
 };
-/* The run has ended with *err. Unless it ends *err is cleared, and what was kept of the last run gone. */
+/*
+ * Finishes an engine run whose result is `*err`, and returns what to do next. Unless that is
+ * DC_UPLOAD_ENDS, clears `*err` and removes the saved progress.
+ */
 enum dc_upload_next dc_upload_over(struct dc_upload *u, struct dc_err *err);
-/* While it runs, every DC_UPLOAD_LOOK_MS: without a sender it gives its turn away, or ends its run. */
+/* Interval for calling dc_upload_check_idle() while the engine runs. */
 #define DC_UPLOAD_LOOK_MS 5000u
-/* True: its turn is free, see dc_jobs_turn(). */
+/*
+ * If the client is idle, releases the job's run slot, or ends the run if no data has arrived.
+ * Returns true if the slot was released: call dc_jobs_turn() then.
+ */
 bool dc_upload_check_idle(struct dc_upload *u);
-/* digest: of a fill that has succeeded, else NULL. */
+/* Closes the upload. Pass the digest if the fill succeeded, and NULL otherwise. */
 void dc_upload_close(struct dc_upload *u, const char *digest);
 
-/* --- By anybody --- */
+/* --- Called on any thread --- */
 
-/* *ret is what a fill's status says of its upload, from malloc, or NULL: it has none. */
+/*
+ * Builds the UploadState for a fill's status, which the caller frees. `*ret` is NULL if the
+ * fill has no unfinished upload.
+ */
 int dc_upload_status(struct dc_agent *agent, const char *fill_id,
                      Decant__V1alpha1__UploadState **ret, struct dc_err *err);
 /*
- * Of a worker: from where another one can go on; as dc_checkpoint_read(). From then on that may be done,
- * also after the sender has started over here. So the fill ends before another upload begins, and the
- * controller forgets the checkpoint before its next try.
+ * Like dc_checkpoint_read(), for a worker pod's upload. Once a checkpoint is reported, another
+ * pod might resume from it even after the client has started over. The fill therefore ends
+ * before a new upload begins, so that the controller discards the checkpoint first.
  */
 char *dc_upload_checkpoint(struct dc_agent *agent, const struct dc_job *job);
 
-/* uploadservice.c: the methods of decant.v1alpha1.Uploads. */
+/* Returns the methods of decant.v1alpha1.Uploads. */
 struct dc_rpc_method;
 const struct dc_rpc_method *dc_upload_methods(void);

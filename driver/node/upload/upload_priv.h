@@ -1,60 +1,69 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/upload/upload_priv.h - one upload, as upload.c and service.c share it. */
+/* node/upload/upload_priv.h - upload state shared by upload.c and service.c. */
 #pragma once
 #include "base/crypto/digest.h"
 #include "node/agent.h"
 #include "node/upload/upload.h"
 
-#define DC_UPLOAD_NAME_MAX   512 /* namespace/name */
+#define DC_UPLOAD_NAME_MAX   512 /* For "NAMESPACE/NAME". */
 #define DC_UPLOAD_SENDER_MAX 64
 
-/* All but what says otherwise is under the lock of all. */
+/* Protected by the uploads lock, the monitor in struct dc_uploads, unless noted otherwise. */
 struct dc_upload {
     struct dc_agent *agent;
-    struct dc_job *job; /* NULL once it is closed */
+    struct dc_job *job; /* NULL between jobs and after closing. */
     char name[DC_UPLOAD_NAME_MAX];
     char fill_id[DC_FILL_ID_MAX + 1];
     char claim[DC_NODE_STR_MAX];
     char checksum[DC_DIGEST_TEXT];
     Decant__V1alpha1__ContentType content_type;
-    struct dc_push_source *push_source; /* of this run; NULL between runs                  */
-    unsigned users;   /* calls that use the push source: it stays for them     */
-    unsigned waiting; /* calls that wait for one                         */
-    unsigned run;     /* another one when that is over                   */
-    bool active;      /* bytes of this run have come: it has its turn    */
-    bool noted;       /* the first bytes are in the file                 */
-    bool open;        /* it has a thread                                 */
-    bool restart;     /* the run is to end for another upload            */
-    bool left;        /* ... as nobody sends anything                    */
-    bool kept;        /* its checkpoint is with the hidden claim, perhaps */
-    bool wanted;      /* the first bytes have come, and no volume yet    */
-    bool resumes;     /* no volume, and an earlier agent has left some   */
-    bool stays;       /* its fill has ended, and is to be started again  */
-    bool done;        /* succeeded                                       */
-    bool gone;        /* not in the list any more                        */
+    struct dc_push_source *push_source; /* NULL between engine runs. */
+    unsigned users;   /* Number of calls using `push_source`, which keep it alive. */
+    unsigned waiting; /* Number of calls waiting for a push source. */
+    unsigned run;     /* Changes with each engine run. */
+    bool active;      /* Data has arrived in this run, and the job has a run slot. */
+    bool noted;       /* The size and first bytes were saved for resuming. */
+    bool open;        /* The job has a thread. */
+    bool restart;     /* The current run must end to make way for another upload. */
+    bool left;        /* The run is ending because no data arrived. */
+    bool kept;        /* The controller may have stored a checkpoint on the temporary PVC. */
+    bool wanted;      /* A client has sent data, but the job has no volume yet. */
+    bool resumes;     /* Saved progress exists, but the job has no volume yet. */
+    bool stays;       /* The job has ended, and the fill's next job will take over. */
+    bool done;        /* The upload succeeded. */
+    bool gone;        /* Removed from the list. */
     char sender[DC_UPLOAD_SENDER_MAX + 1];
-    uint64_t heard_ns;     /* of the sender                                   */
-    uint64_t announced;    /* bytes that a sender will send; 0: not known     */
-    struct dc_err problem; /* why the last upload was of no use               */
-    uint64_t total;        /* done: bytes of it                               */
+    uint64_t heard_ns;     /* Time of the sender's last request. */
+    uint64_t announced;    /* Size declared by the client, or 0 if unknown. */
+    struct dc_err problem; /* Why the last upload was rejected. */
+    uint64_t total;        /* Final size in bytes, valid once `done` is set. */
     char digest[DC_DIGEST_TEXT];
     unsigned refs;
     struct dc_upload *next;
 };
 
-/* A reference, or NULL. fill_id "": whichever. A live one goes before one that is done. */
+/*
+ * Returns a reference to the upload, or NULL. An empty `fill_id` matches any fill. Prefers an
+ * unfinished upload to a completed one.
+ */
 struct dc_upload *dc_upload_get(struct dc_uploads *all, const char *name, const char *fill_id);
 void dc_upload_unref(struct dc_uploads *all, struct dc_upload *u);
-/* Fills in *ret; false: no memory. Takes the lock. */
+/* Fills in `*ret`, taking the uploads lock. Returns false if out of memory. */
 bool dc_upload_state(struct dc_upload *u, Decant__V1alpha1__UploadState *ret);
-/* Under the lock: somebody sends, and nobody else may. */
+/* Returns true if a client is sending, which excludes others. Requires the uploads lock. */
 bool dc_upload_busy(const struct dc_upload *u);
 /*
- * Under the lock. May the next piece come while one is put? The first ones tell the engine what it
- * reads, and are noted: they come alone.
+ * Returns true if the client may pipeline chunks. The first bytes must arrive alone, because
+ * they determine the format and are saved for resuming. Requires the uploads lock.
  */
 bool dc_upload_takes_ahead(const struct dc_upload *u, const struct dc_push_source_state *s);
-/* Under the lock: it waits for the first bytes, or its volume, and has no thread. */
+/*
+ * Returns true if the job has no thread and waits for its first bytes or its volume. Requires
+ * the uploads lock.
+ */
 bool dc_upload_parked(const struct dc_upload *u);
-/* Keep the size and the first bytes for a next agent. Without the lock; the push source is used. */
+/*
+ * Saves the size and first bytes, for resuming after a restart. Call with the push source
+ * acquired and without the uploads lock.
+ */
 void dc_upload_note(struct dc_upload *u, struct dc_push_source *in);
