@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * rpc/async.c - calls whose callbacks run on the client's thread.
+ * rpc/async.c - asynchronous calls, whose callbacks run on the client's thread.
  *
- * Three batches: started (request out), got (one message, again and again until none comes) and
- * ended (the status). done() comes when all three are home. A unary call needs only the last, for all of it.
+ * A streaming call uses three gRPC batches: `started` sends the request, `got` receives each
+ * message, and `ended` receives the status. done() runs when all three have completed. A unary
+ * call does everything in `ended`.
  */
 #include <stdlib.h>
 
@@ -20,14 +21,15 @@ struct dc_rpc_async {
     grpc_byte_buffer *out, *in;
     grpc_metadata_array initial;
     struct dc_rpc_end end;
-    struct dc_rpc_status status;       /* once done */
-    struct dc_err err;                 /* ours: a message that cannot be unpacked */
-    unsigned pending;                  /* batches not yet home; client's thread only */
-    struct dc_rpc_async *next, **prev; /* in client->running, under its lock */
+    struct dc_rpc_status status; /* Valid once the call is done. */
+    struct dc_err err; /* A local error, such as a response that cannot be unpacked. */
+    unsigned pending;  /* Number of outstanding batches. Used only on the client's thread. */
+    /* Links in `client->running`, protected by the client's monitor. */
+    struct dc_rpc_async *next, **prev;
 
-    pthread_mutex_t lock;  /* guards call; after the client's when both are taken */
-    grpc_call *call;       /* NULL once done */
-    _Atomic unsigned refs; /* the call's and the caller's */
+    pthread_mutex_t lock;  /* Protects `call`. Taken after the client's monitor. */
+    grpc_call *call;       /* NULL once the call is done. */
+    _Atomic unsigned refs; /* One for the running call and one for the caller. */
 };
 
 static void async_unref(struct dc_rpc_async *a)
@@ -99,8 +101,9 @@ static void on_started(struct dc_rpc_tag *tag, bool ok)
 {
     struct dc_rpc_async *a = dc_container_of(tag, struct dc_rpc_async, started);
 
-    (void)ok;                         /* the status says why */
-    grpc_byte_buffer_destroy(a->out); /* who waits for done() may want to use its bytes again */
+    (void)ok; /* The final status reports any failure. */
+    /* Release the request before done(), so that the caller can reuse its buffer. */
+    grpc_byte_buffer_destroy(a->out);
     a->out = NULL;
     async_home(a);
 }
@@ -138,7 +141,7 @@ static void on_got(struct dc_rpc_tag *tag, bool ok)
 {
     struct dc_rpc_async *a = dc_container_of(tag, struct dc_rpc_async, got);
 
-    if (!ok || !a->in) { /* no more messages */
+    if (!ok || !a->in) { /* End of the stream. */
         async_home(a);
         return;
     }
@@ -162,7 +165,7 @@ static void on_answered(struct dc_rpc_tag *tag, bool ok)
 
 static void async_run(struct dc_rpc_async *a)
 {
-    enum { STATUS = 4 }; /* what stands before it starts the call */
+    enum { STATUS = 4 }; /* Index of the status operation. The earlier ones start the call. */
     const grpc_op ops[] = {
         {.op = GRPC_OP_SEND_INITIAL_METADATA},
         {.op = GRPC_OP_SEND_MESSAGE, .data.send_message.send_message = a->out},
@@ -181,7 +184,7 @@ static void async_run(struct dc_rpc_async *a)
         dc_rpc_batch(a->call, ops, DC_LEN(ops), &a->ended);
         return;
     }
-    a->pending = 3; /* the first may be home before the last is started */
+    a->pending = 3; /* Set first, because a batch may complete before the next is started. */
     dc_rpc_batch(a->call, ops, STATUS, &a->started);
     dc_rpc_batch(a->call, &ops[STATUS], 1, &a->ended);
     async_receive(a);
@@ -193,7 +196,7 @@ static void *client_main(void *arg)
     return NULL;
 }
 
-/* Under client->lock. */
+/* Starts the client's thread on first use. The caller holds `client->monitor`. */
 static int thread_start(struct dc_rpc_client *client, struct dc_err *err)
 {
     if (client->cq)

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * rpc/call.c - one incoming call.
+ * rpc/call.c - the life cycle of an incoming call.
  *
  *   expect -> requested -> (RECV_MESSAGE) received -> worker: unpack, handler -> finish
  *
- * RECV_CLOSE_ON_SERVER runs beside it in a batch of its own from the first moment: it completes at
- * the end of the call and tells whether the client has gone. The call is freed when both that
- * and the last batch of ours are home.
+ * A separate RECV_CLOSE_ON_SERVER batch runs from the start. It completes when the call ends,
+ * and reports whether the client cancelled. The call is freed when both that batch and the
+ * final one have completed.
  *
- * Ways to fail: unknown method, wrong peer, queue full, message refused, handler's error, client
- * gone, deadline passed, server stopping. Each ends in finish() but the first batch's failure.
+ * Once a call has arrived, every failure ends in dc_rpc_call_finish(): an unknown method, wrong
+ * peer, full queue, invalid message, handler error, disconnect, timeout or shutdown.
  */
 #include <assert.h>
 #include <stdio.h>
@@ -95,7 +95,7 @@ void dc_rpc_reply_bytes(struct dc_rpc_call *call, uint32_t field, ProtobufCBinar
 
 static void on_finished(struct dc_rpc_tag *tag, bool ok)
 {
-    (void)ok; /* false: the client left first; nobody is left to tell */
+    (void)ok; /* False only means that the client has disconnected. */
     call_unref(dc_container_of(tag, struct dc_rpc_call, finished));
 }
 
@@ -201,7 +201,7 @@ static void call_log(struct dc_rpc_call *c, const struct dc_err *err)
                   err->msg, (unsigned long long)(dc_clock_ns() - c->since_ns) / 1000);
 }
 
-/* On a worker, or on the queue's thread if the method is quick. */
+/* Runs on a worker, or on the completion queue's thread if the method is marked `quick`. */
 static void call_run(struct dc_rpc_job *job)
 {
     struct dc_rpc_call *c = dc_container_of(job, struct dc_rpc_call, job);
@@ -245,7 +245,10 @@ static bool health_lookup(struct dc_rpc_call *c, const char *method)
     return c->health != DC_RPC_HEALTH_NONE;
 }
 
-/* "/csi.v1.Identity/Probe" -> service and method; false when we serve no such. */
+/*
+ * Looks up the service and method for a path such as "/csi.v1.Identity/Probe". Returns false if
+ * unknown.
+ */
 static bool call_lookup(struct dc_rpc_call *c)
 {
     dc_autofree char *path = grpc_slice_to_c_string(c->details.method);
@@ -276,7 +279,7 @@ static void call_receive(struct dc_rpc_call *c)
     dc_rpc_batch(c->call, &op, 1, &c->received);
 }
 
-/* The server's peer, or a guest, who may call one service. */
+/* Authorises the client. `peer_name` may call every service, and each guest only its own. */
 static int call_check_peer(struct dc_rpc_call *c, bool found, struct dc_err *err)
 {
     const struct dc_rpc_server *s = c->server;
@@ -304,7 +307,7 @@ int dc_rpc_check_caller(const struct dc_rpc_call *call, const char *common_name,
     return dc_rpc_peer_check(call->call, common_name, false, err);
 }
 
-/* Health may be asked for until the end. */
+/* Accepts or rejects a new call. Health checks are accepted even during shutdown. */
 static void call_admit(struct dc_rpc_call *c)
 {
     bool found = call_lookup(c);
@@ -324,7 +327,7 @@ static void on_requested(struct dc_rpc_tag *tag, bool ok)
 {
     struct dc_rpc_call *c = dc_container_of(tag, struct dc_rpc_call, requested);
 
-    if (!ok) { /* shutting down */
+    if (!ok) { /* The server is shutting down. */
         atomic_store(&c->refs, 1);
         call_unref(c);
         return;
@@ -365,7 +368,7 @@ static bool call_send(struct dc_rpc_call *c, grpc_byte_buffer *bytes)
     ops[n].op = GRPC_OP_SEND_MESSAGE;
     ops[n++].data.send_message.send_message = bytes;
 
-    c->send = DC_RPC_SEND_RUNNING; /* no lock: nothing of ours is under way */
+    c->send = DC_RPC_SEND_RUNNING; /* No lock is needed, because no send is in flight. */
     dc_rpc_batch(c->call, ops, n, &c->sent);
     dc_monitor_lock(&c->monitor);
     while (c->send == DC_RPC_SEND_RUNNING)
@@ -405,7 +408,7 @@ bool dc_rpc_call_expect(struct dc_rpc_server *server)
         .job.run = call_run,
         .status_text = grpc_empty_slice(),
         .trailing.value = grpc_empty_slice(),
-        .refs = 2, /* the batches closed and finished */
+        .refs = 2, /* One each for the `closed` and `finished` batches. */
     };
     dc_rpc_server_hold(server, +1);
     dc_monitor_init(&c->monitor);

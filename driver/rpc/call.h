@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/call.h - what server.c, call.c and health.c share. */
+/* rpc/call.h - server internals shared by server.c, call.c and health.c. */
 #pragma once
 #include "rpc/tls.h"
 
@@ -10,42 +10,44 @@ struct dc_rpc_server {
     grpc_completion_queue *cq;
     pthread_t thread;
     bool thread_runs;
-    struct dc_rpc_workers **workers; /* of each service, or one for all */
+    struct dc_rpc_workers **workers; /* One thread pool per service, or a single shared one. */
     unsigned n_workers;
-    struct dc_rpc_unix *listener;  /* NULL on TCP  */
-    struct dc_rpc_server_tls *tls; /* NULL on unix */
-    char *peer_name;               /* NULL: anyone whose certificate is valid */
+    struct dc_rpc_unix *listener;  /* NULL for TCP. */
+    struct dc_rpc_server_tls *tls; /* NULL for a Unix socket. */
+    char *peer_name; /* Required client common name, or NULL to accept any valid certificate. */
     const struct dc_rpc_guest *guests;
     unsigned n_guests;
     const struct dc_rpc_service *services;
     unsigned n_services;
-    struct dc_rpc_health *health; /* NULL: not offered */
+    struct dc_rpc_health *health; /* NULL if the health service is disabled. */
     bool log_calls;
     int port;
-    _Atomic bool closing; /* no new calls         */
-    _Atomic bool cut;     /* the grace is over    */
+    _Atomic bool closing; /* New calls are rejected. */
+    _Atomic bool cut;     /* The shutdown grace period has expired. */
     struct dc_rpc_tag down_tag;
-    struct dc_monitor monitor; /* guards all below */
-    bool down;                 /* the library has let go of every connection */
-    unsigned live;  /* calls that have come and are not yet freed; without watches of health */
-    unsigned calls; /* in memory, with those that are expected: each may start a batch       */
+    struct dc_monitor monitor; /* Protects the fields below. */
+    bool down;                 /* gRPC has closed all connections. */
+    unsigned live; /* Received calls that are not yet freed, excluding health watches. */
+    /* Allocated calls, including those waiting for a client. Each may still start a batch. */
+    unsigned calls;
 };
 
-/* A call has come (+1) or is freed (-1). */
+/* Adjusts the number of active calls: +1 when one arrives, -1 when it is freed. */
 void dc_rpc_server_count(struct dc_rpc_server *server, int change);
-/* Memory of a call was taken (+1) or given back (-1). */
+/* Adjusts the number of allocated call structs by +1 or -1. */
 void dc_rpc_server_hold(struct dc_rpc_server *server, int change);
 
-/* Ask the library for one more incoming call; false when out of memory or shutting down. */
+/* Asks gRPC for one more incoming call. Returns false if out of memory or shutting down. */
 bool dc_rpc_call_expect(struct dc_rpc_server *server);
 
 enum dc_rpc_send { DC_RPC_SEND_IDLE, DC_RPC_SEND_RUNNING, DC_RPC_SEND_OK, DC_RPC_SEND_FAILED };
 
-/* A call of grpc.health.v1.Health.Watch; guarded by its health's lock. */
+/* State of a grpc.health.v1.Health.Watch call. Protected by the health service's lock. */
 struct dc_rpc_watch {
-    struct dc_rpc_call *next, **prev; /* in the list of watches; prev NULL: not in it */
-    unsigned which;                   /* the service it asks for */
-    int told;                         /* the last status sent    */
+    /* Links in the list of watches. `prev` is NULL while unlinked. */
+    struct dc_rpc_call *next, **prev;
+    unsigned which; /* Index of the watched service. */
+    int told;       /* The last status sent. */
     bool sending, over;
 };
 
@@ -59,11 +61,11 @@ struct dc_rpc_call {
     struct dc_rpc_tag requested, received, closed, sent, finished;
     struct dc_rpc_job job;
     grpc_byte_buffer *payload, *out;
-    struct dc_rpc_range bulk; /* in payload */
-    struct dc_rpc_bulk reply; /* release NULL: none */
+    struct dc_rpc_range bulk; /* Position of the zero-copy field in `payload`. */
+    struct dc_rpc_bulk reply; /* Zero-copy response field. Unused if `release` is NULL. */
     grpc_slice status_text;
     grpc_metadata trailing;
-    int was_cancelled; /* written by the library before closed runs */
+    int was_cancelled; /* Written by gRPC before the `closed` tag completes. */
 
     const struct dc_rpc_service *service;
     const struct dc_rpc_method *method;
@@ -72,34 +74,35 @@ struct dc_rpc_call {
     struct dc_rpc_watch watch;
     uint64_t since_ns;
     bool headers_sent;
-    bool counted;   /* among the server's live calls */
-    bool owes_slot; /* no memory for the next call's slot: made when this one is freed */
+    bool counted; /* Included in the server's count of active calls. */
+    /* Requesting the next incoming call failed. Retry when this one is freed. */
+    bool owes_slot;
     _Atomic bool cancelled;
     _Atomic unsigned refs;
 
-    struct dc_monitor monitor; /* guards send */
+    struct dc_monitor monitor; /* Protects `send`. */
     enum dc_rpc_send send;
 };
 
-/* The last batch: the reply in call->out when there is one, and the status. */
+/* Ends the call by sending the response in `call->out`, if any, and the status. */
 void dc_rpc_call_finish(struct dc_rpc_call *call, const struct dc_err *err);
 void dc_rpc_call_refuse(struct dc_rpc_call *call, enum dc_err_kind kind, const char *text);
 
-/* --- health.c: all of it on the completion queue's thread, no worker is needed --- */
+/* --- health.c: serves calls on the completion queue's thread, without a worker --- */
 
 int dc_rpc_health_new(const struct dc_rpc_service *services, unsigned n,
                       struct dc_rpc_health **ret, struct dc_err *err);
-/* Once every call is gone. NULL is allowed, here and below. */
+/* Call after all calls have been freed. Accepts NULL. */
 void dc_rpc_health_free(struct dc_rpc_health *health);
-/* Answer a call whose request has come. */
+/* Handles a received Check or Watch request. */
 void dc_rpc_health_answer(struct dc_rpc_health *health, struct dc_rpc_call *call);
-/* The client of a watch has gone. */
+/* Handles the disconnection of a watch's client. */
 void dc_rpc_health_closed(struct dc_rpc_health *health, struct dc_rpc_call *call);
-/* A watch's message is home. */
+/* Handles the completion of a watch's send operation. */
 void dc_rpc_health_sent(struct dc_rpc_health *health, struct dc_rpc_call *call, bool ok);
-/* As dc_rpc_health_set() says. */
+/* Implements dc_rpc_health_set(). */
 void dc_rpc_health_note(struct dc_rpc_health *health, const char *service, bool serving);
-/* Nothing is SERVING any more, whatever is set from now on. */
+/* Reports all services as NOT_SERVING permanently. Accepts NULL. */
 void dc_rpc_health_stopping(struct dc_rpc_health *health);
-/* End the watches, and those that may still come; false when there were none. */
+/* Ends all watches and rejects new ones. Returns false if there were none. Accepts NULL. */
 bool dc_rpc_health_end(struct dc_rpc_health *health);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/client.c - a peer to call: its channel, its certificates, blocking calls. */
+/* rpc/client.c - the gRPC client: channels, certificate rotation and blocking calls. */
 #include "rpc/client.h"
 
 #include <stdlib.h>
@@ -11,15 +11,15 @@
 #include "decant/cleanup.h"
 
 /*
- * A TLS connection without a call is closed: while it stands, the library keeps the last bytes of
- * both directions in the clear, and those may be a fill's credentials.
+ * Idle TLS connections are closed after this time, because gRPC keeps their last plaintext in
+ * memory, which may include credentials.
  */
 #define IDLE_MS 10000
 
-/* How often certificates are looked at while the connection is in use. */
+/* How often certificates are checked for changes while calls are running. */
 #define LOOK_NS (100 * DC_NS_PER_MS)
 
-/* How often a server that fails handshakes is looked at. */
+/* Minimum interval between diagnostic handshakes with a failing server. */
 #define WHY_NS (2 * DC_NS_PER_S)
 
 static int channel_new(const struct dc_rpc_client *client, struct dc_rpc_channel **ret,
@@ -33,7 +33,7 @@ static int channel_new(const struct dc_rpc_client *client, struct dc_rpc_channel
     if (!ch)
         return dc_fail(err, DC_NO_MEMORY, 0, "channel to %s", client->target);
     list[n++] = dc_rpc_int_arg(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-    /* The peers are near and their restarts short: the default waits up to two minutes. */
+    /* Peers are nearby and restart quickly. The default backoff reaches two minutes. */
     list[n++] = dc_rpc_int_arg(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 200);
     list[n++] = dc_rpc_int_arg(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 3000);
     if (dc_rpc_tls_on(&client->tls))
@@ -66,7 +66,7 @@ static void channel_unref(struct dc_rpc_channel *ch)
     free(ch);
 }
 
-/* Many calls at once need not each look at the files. */
+/* Checks whether the certificates have changed. Rate-limited while other calls are running. */
 static bool may_have_changed(struct dc_rpc_client *client)
 {
     uint64_t now = dc_clock_ns();
@@ -78,7 +78,10 @@ static bool may_have_changed(struct dc_rpc_client *client)
     return dc_rpc_tls_stamp(&client->tls) != client->channel->stamp;
 }
 
-/* Certificates that have changed but cannot be read (a rotation half done): keep the old. */
+/*
+ * Replaces the channel if the certificates have changed. Keeps the old one if they cannot be
+ * loaded, as in the middle of a rotation.
+ */
 static void channel_refresh(struct dc_rpc_client *client)
 {
     struct dc_err ignored = {0};
@@ -185,7 +188,7 @@ int dc_rpc_client_explain(struct dc_rpc_client *client, const struct dc_rpc_stat
     uint64_t now = dc_clock_ns();
     char why[DC_RPC_WHY_MAX];
 
-    /* A server that has spoken gives its own reasons. */
+    /* If the server sent a reason, the handshake worked. */
     if (!dc_rpc_tls_on(&client->tls) || status->code != GRPC_STATUS_UNAVAILABLE ||
         status->reason[0])
         return -1;
@@ -219,13 +222,13 @@ grpc_call *dc_rpc_call_new(struct dc_rpc_channel *channel, grpc_completion_queue
     grpc_slice name = dc_rpc_slice(path);
     grpc_call *call = grpc_channel_create_call(channel->grpc, NULL, GRPC_PROPAGATE_DEFAULTS, cq,
                                                name, NULL, dc_rpc_deadline(timeout_ms), NULL);
-    grpc_slice_unref(name); /* the call has its own */
+    grpc_slice_unref(name); /* The call holds its own reference. */
     return call;
 }
 
 /* What a unary call sends and receives. */
 struct exchange {
-    grpc_call *call; /* the trailing metadata lie in it */
+    grpc_call *call; /* Owns the memory of the trailing metadata. */
     grpc_byte_buffer *out, *in;
     grpc_metadata_array initial;
     struct dc_rpc_end end;
@@ -244,7 +247,7 @@ static void exchange_done(struct exchange *x)
 
 static void exchange_run(struct exchange *x, grpc_completion_queue *cq)
 {
-    struct dc_rpc_tag tag = {0}; /* its address is all that is needed */
+    struct dc_rpc_tag tag = {0}; /* Only its address is used. */
     const grpc_op ops[] = {
         {.op = GRPC_OP_SEND_INITIAL_METADATA},
         {.op = GRPC_OP_SEND_MESSAGE, .data.send_message.send_message = x->out},
@@ -314,8 +317,9 @@ int dc_rpc_call_status(struct dc_rpc_client *client, const ProtobufCServiceDescr
     *ret_status = (struct dc_rpc_status){0};
     int rc =
         exchange_messages(client, service, method, req, timeout_ms, &x, ret, ret_status, err);
+    /* Report a local failure as a status code too. */
     if (ret_status->code == GRPC_STATUS_OK)
-        ret_status->code = dc_err_grpc(err->kind); /* it failed on this side */
+        ret_status->code = dc_err_grpc(err->kind);
     return rc;
 }
 

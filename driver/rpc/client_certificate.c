@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/client_certificate.c - a client's certificates in memory: they never touch a disk. */
+/*
+ * rpc/client_certificate.c - client certificates that are kept in memory and never written to
+ * disk.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,7 +11,7 @@
 #include "rpc/tls.h"
 
 struct dc_rpc_identity {
-    pthread_mutex_t lock; /* guards what follows; nothing else is locked below it */
+    pthread_mutex_t lock; /* Protects `pems`. No other lock is taken while it is held. */
     struct dc_rpc_pems pems;
 };
 

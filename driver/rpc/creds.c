@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/creds.c - certificates from a directory, read again when they have changed. */
+/* rpc/creds.c - loads TLS certificates from a directory, and reloads them when they change. */
 #include <errno.h>
 #include <openssl/x509.h>
 #include <stdio.h>
@@ -15,7 +15,7 @@
 #include "decant/log.h"
 #include "rpc/tls.h"
 
-#define PEM_MAX (64u << 10) /* a bundle of some 40 certificates */
+#define PEM_MAX (64u << 10) /* Enough for about 40 certificates. */
 
 static const char *const file_names[] = {"ca.crt", "tls.crt", "tls.key"};
 
@@ -29,10 +29,13 @@ void dc_rpc_pems_done(struct dc_rpc_pems *p)
 static void file_close(FILE **f)
 {
     if (*f)
-        (void)fclose(*f); /* read only: nothing to lose */
+        (void)fclose(*f); /* Errors do not matter for a read-only file. */
 }
 
-/* FNV-1a over what stat tells of the three; a Secret's update swaps a link, so inodes change. */
+/*
+ * Returns an FNV-1a hash of the three files' inodes, sizes and mtimes. Updating a Secret swaps
+ * a symbolic link, which changes the inodes.
+ */
 static uint64_t stamp_of(const char *dir)
 {
     uint64_t stamp = 14695981039346656037ull;
@@ -41,8 +44,9 @@ static uint64_t stamp_of(const char *dir)
         dc_autofree char *path = dc_asprintf("%s/%s", dir, file_names[i]);
         struct stat st = {0};
 
+        /* A missing file hashes as zeros. Loading it reports the error. */
         if (path)
-            (void)stat(path, &st); /* a missing file counts as zeroes; loading it says more */
+            (void)stat(path, &st);
         uint64_t parts[] = {st.st_ino, (uint64_t)st.st_size, (uint64_t)st.st_mtim.tv_sec,
                             (uint64_t)st.st_mtim.tv_nsec};
         for (size_t k = 0; k < DC_LEN(parts); k++)
@@ -78,7 +82,10 @@ static int read_pem(const char *dir, const char *name, char **ret, struct dc_err
     return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "%s", path);
 }
 
-/* It is served all the same: the next rotation may mend it, and clients say why they refuse it. */
+/*
+ * Warns if the server's certificate is unusable. It is still served: the next rotation may fix
+ * it, and clients report why they reject it.
+ */
 static void warn_own(const char *dir, const struct dc_rpc_pems *p)
 {
     char why[DC_RPC_WHY_MAX];
@@ -88,7 +95,10 @@ static void warn_own(const char *dir, const struct dc_rpc_pems *p)
                {"why", why});
 }
 
-/* A rotation seen half-way would otherwise fail every handshake with an unclear text. */
+/*
+ * Detects a half-finished rotation, which would otherwise fail every handshake with an obscure
+ * error.
+ */
 int dc_rpc_pems_check(const char *where, const struct dc_rpc_pems *p, struct dc_err *err)
 {
     DC_AUTO(dc_x509_free_at) X509 *x = dc_pem_read_cert(p->text[1]);
@@ -136,7 +146,8 @@ int dc_rpc_client_creds(const struct dc_rpc_tls *tls, grpc_channel_credentials *
 
 struct dc_rpc_server_tls {
     char *dir;
-    uint64_t stamp; /* of what was loaded last; the library calls under a lock of its own */
+    /* Identifies the loaded files. gRPC serialises the callbacks that use it. */
+    uint64_t stamp;
 };
 
 int dc_rpc_server_tls_new(const char *dir, struct dc_rpc_server_tls **ret, struct dc_err *err)
@@ -162,7 +173,7 @@ void dc_rpc_server_tls_free(struct dc_rpc_server_tls *tls)
     free(tls);
 }
 
-/* Before each handshake. */
+/* Called by gRPC before each handshake. */
 static grpc_ssl_certificate_config_reload_status reload_certificates(
     void *arg, grpc_ssl_server_certificate_config **ret)
 {
@@ -174,7 +185,7 @@ static grpc_ssl_certificate_config_reload_status reload_certificates(
     if (stamp == tls->stamp)
         return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_UNCHANGED;
     if (load_files(tls->dir, &p, &err) != 0) {
-        /* Nobody else can tell: the handshake that asked belongs to no call yet. */
+        /* Log here, because there is no call yet to return the error to. */
         dc_log_err(DC_LOG_WARN, "proto", "ignoring changed certificates, keeping the old ones",
                    &err, NULL);
         return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_FAIL;
@@ -194,7 +205,8 @@ int dc_rpc_server_tls_creds(struct dc_rpc_server_tls *tls, grpc_server_credentia
             GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY, reload_certificates,
             tls);
 
-    *ret = grpc_ssl_server_credentials_create_with_options(options); /* takes options */
+    /* gRPC takes ownership of `options`. */
+    *ret = grpc_ssl_server_credentials_create_with_options(options);
     return *ret ? 0 : dc_fail(err, DC_INTERNAL, 0, "TLS credentials of %s", tls->dir);
 }
 

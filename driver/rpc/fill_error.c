@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/fill_error.c - an error as the message in which agents report it, and back. */
+/* rpc/fill_error.c - converts between struct dc_err and the FillError message. */
 #include "rpc/fill_error.h"
 
 #include <limits.h>

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * rpc/health.c - grpc.health.v1: whether the server and each of its services is SERVING.
+ * rpc/health.c - the grpc.health.v1 service.
  *
- * It needs no worker: a server whose workers are all busy is healthy, and says so; and a watch
- * costs one call's memory. A watch is in the list until its client goes or the server ends it,
- * whichever takes it out finishes the call, or leaves that to the message that is on its way.
+ * It uses no worker threads, so a fully busy server still reports that it is healthy, and a
+ * watch costs only memory. A watch stays in the list until its client disconnects or the server
+ * stops. Its call is then finished, after any send in flight has completed.
  *
- * Source: "GRPC Health Checking Protocol", grpc/doc/health-checking.md.
+ * See "GRPC Health Checking Protocol", grpc/doc/health-checking.md.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -16,7 +16,7 @@
 #include "proto/health.pb-c.h"
 #include "rpc/call.h"
 
-/* Each is a call that stays; clients have one for a connection. */
+/* Watches are long-lived calls, and clients open one per connection. */
 #define WATCHES_MAX 64
 
 #define SERVING     GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING
@@ -24,13 +24,14 @@
 #define NOT_KNOWN   GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVICE_UNKNOWN
 
 struct dc_rpc_health {
-    pthread_mutex_t lock; /* guards all below and each call's watch; before the server's */
+    /* Protects the fields below and each call's `watch`. Taken before the server's monitor. */
+    pthread_mutex_t lock;
     const struct dc_rpc_service *services;
     unsigned n_services;
     bool stopping, over;
     unsigned n_watches;
     struct dc_rpc_call *watches;
-    bool serving[]; /* of each service, then of the server as a whole */
+    bool serving[]; /* One entry per service, then one for the whole server. */
 };
 
 int dc_rpc_health_new(const struct dc_rpc_service *services, unsigned n,
@@ -57,7 +58,7 @@ void dc_rpc_health_free(struct dc_rpc_health *h)
     free(h);
 }
 
-/* The index of its state; beyond n_services when there is no such service. */
+/* Returns the service's index in `serving`, or `n_services` + 1 if it is unknown. */
 static unsigned service_index(const struct dc_rpc_health *h, const char *name)
 {
     unsigned i = 0;
@@ -84,18 +85,20 @@ static int pack_status(int status, grpc_byte_buffer **ret, struct dc_err *err)
     return dc_rpc_pack(&reply.base, ret, err);
 }
 
-/* Under the lock. The watch is in the list no more, and nothing of it is on its way. */
+/* Finishes a watch that is unlinked and has no send in flight. Requires the health lock. */
 static void watch_finish(struct dc_rpc_call *call)
 {
     dc_rpc_call_refuse(call, DC_UNAVAILABLE, "the server is stopping");
 }
 
-/* Under the lock: take it out, and end it now or when its message is home. */
+/*
+ * Unlinks a watch, and finishes it as soon as no send is in flight. Requires the health lock.
+ */
 static void watch_end(struct dc_rpc_health *h, struct dc_rpc_call *call)
 {
     struct dc_rpc_watch *w = &call->watch;
 
-    assert(w->prev); /* it is in the list */
+    assert(w->prev);
     *w->prev = w->next;
     if (w->next)
         w->next->watch.prev = w->prev;
@@ -106,7 +109,7 @@ static void watch_end(struct dc_rpc_health *h, struct dc_rpc_call *call)
         watch_finish(call);
 }
 
-/* Under the lock: send what has changed, one message at a time. */
+/* Sends the status if it has changed and no send is in flight. Requires the health lock. */
 static void watch_send(struct dc_rpc_health *h, struct dc_rpc_call *call)
 {
     struct dc_rpc_watch *w = &call->watch;
@@ -118,7 +121,7 @@ static void watch_send(struct dc_rpc_health *h, struct dc_rpc_call *call)
     if (w->sending || status == w->told)
         return;
     if (pack_status(status, &call->out, &err) != 0)
-        return; /* the next change is told again */
+        return; /* The next change triggers another attempt. */
     if (!call->headers_sent)
         ops[n++].op = GRPC_OP_SEND_INITIAL_METADATA;
     call->headers_sent = true;
@@ -135,8 +138,9 @@ void dc_rpc_health_sent(struct dc_rpc_health *h, struct dc_rpc_call *call, bool 
     call->watch.sending = false;
     grpc_byte_buffer_destroy(call->out);
     call->out = NULL;
+    /* Catch up on changes. After a failed send, the call is about to close anyway. */
     if (ok)
-        watch_send(h, call); /* else it is closed in a moment */
+        watch_send(h, call);
     if (call->watch.over && !call->watch.sending)
         watch_finish(call);
     pthread_mutex_unlock(&h->lock);
@@ -169,7 +173,7 @@ static void watch_begin(struct dc_rpc_health *h, struct dc_rpc_call *call)
         w->next->watch.prev = &w->next;
     h->watches = call;
     h->n_watches++;
-    /* A stop lets calls finish; watches would never. */
+    /* Shutdown waits for active calls, so exclude watches, which never finish. */
     call->counted = false;
     dc_rpc_server_count(call->server, -1);
     watch_send(h, call);

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * rpc/lock_checks.c - switch off the search for deadlocks in the mutexes of the gRPC library.
+ * rpc/lock_checks.c - disables deadlock detection in gRPC's mutexes.
  *
- * They are those of Abseil. Debian builds that without NDEBUG, so each lock and unlock keeps a graph of all mutexes up to
- * date, under one lock for the process, and a circle in it aborts the program even if nothing hangs
- * (github.com/grpc/grpc/issues/40390). The switch is absl::SetMutexDeadlockDetectionMode(), a function of C++.
+ * gRPC uses Abseil, which Debian builds without NDEBUG. Every lock and unlock then updates a
+ * graph under a global lock, and a cycle aborts the program even if nothing hangs
+ * (github.com/grpc/grpc/issues/40390). The switch is the C++ function
+ * absl::SetMutexDeadlockDetectionMode().
  */
 #include <dlfcn.h>
 #include <stdio.h>
@@ -33,7 +34,8 @@ bool dc_rpc_stop_lock_checks(void)
     void *found = dlsym(RTLD_DEFAULT, symbol);
     if (!found)
         return false;
-    memcpy(&set_mode, &found, sizeof found); /* ISO C has no cast for it */
+    /* ISO C cannot cast a data pointer to a function pointer. */
+    memcpy(&set_mode, &found, sizeof found);
     set_mode(IGNORE);
     return true;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/message_codec.c - messages to bytes and back, bounded and checked. */
+/* rpc/message_codec.c - packs and unpacks messages, with size limits and validation. */
 #include <grpc/byte_buffer.h>
 #include <grpc/byte_buffer_reader.h>
 #include <grpc/slice_buffer.h>
@@ -12,12 +12,12 @@
 #include "rpc/wire.h"
 
 /*
- * Unpacked, a message takes up to 55 times its bytes (a map of empty entries). 16 MiB hold any
- * message that is meant: 10 000 volumes of a ListVolumes answer take 4.
+ * Memory limit for unpacking, which can expand a message 55-fold (a map of empty entries).
+ * Legitimate messages fit: a ListVolumes response with 10,000 volumes takes 4 MiB.
  */
 #define UNPACKED_MAX (16u << 20)
 
-/* Where a field that is to be left out may begin, and what may be behind it. */
+/* Maximum number of bytes before and after a field that is read without copying. */
 #define HEAD_MAX 2048u
 #define TAIL_MAX 256u
 
@@ -32,7 +32,7 @@ int dc_rpc_pack(const ProtobufCMessage *msg, grpc_byte_buffer **ret, struct dc_e
     grpc_slice slice = grpc_slice_malloc(len);
 
     protobuf_c_message_pack(msg, GRPC_SLICE_START_PTR(slice));
-    /* A peer in Go fails the whole call for one bad character; say here which field had it. */
+    /* Go peers reject a message with invalid UTF-8. Checking here identifies the field. */
     if (dc_wire_check(msg->descriptor, GRPC_SLICE_START_PTR(slice), len, err) != 0) {
         grpc_slice_unref(slice);
         return dc_wrap(err, "message to send");
@@ -55,7 +55,7 @@ static size_t varint_put(uint8_t *to, uint64_t value)
     return n;
 }
 
-/* Behind the other fields, where any reader of protobuf takes it as well. */
+/* Appends the bulk field without copying its data. Protobuf allows fields in any order. */
 static void add_bulk(const struct dc_rpc_bulk *bulk, grpc_byte_buffer *to)
 {
     grpc_slice_buffer *all = &to->data.raw.slice_buffer;
@@ -110,7 +110,7 @@ int dc_rpc_flatten(grpc_byte_buffer *bytes, grpc_slice *ret, struct dc_err *err)
     return 0;
 }
 
-/* malloc with a limit; what it gives is freed by the default allocator as well. */
+/* malloc() with a total limit. The default protobuf-c allocator can free the result. */
 static void *budget_alloc(void *left, size_t size)
 {
     size_t *budget = left;
@@ -123,7 +123,7 @@ static void *budget_alloc(void *left, size_t size)
 
 static void budget_free(void *left, void *p)
 {
-    (void)left; /* it bounds what is asked for, not what is kept */
+    (void)left; /* The budget limits total allocations, so nothing is refunded. */
     free(p);
 }
 
@@ -157,9 +157,9 @@ int dc_rpc_unpack(const ProtobufCMessageDescriptor *desc, grpc_byte_buffer *byte
     return rc;
 }
 
-/* --- All but one field --- */
+/* --- Unpacking without copying a large field --- */
 
-/* len bytes from off on, which are there. */
+/* Copies `len` bytes from offset `off`. The range must be within the buffer. */
 static void copy_out(const grpc_byte_buffer *bytes, size_t off, size_t len, uint8_t *to)
 {
     const grpc_slice_buffer *all = &bytes->data.raw.slice_buffer;
@@ -179,7 +179,10 @@ static void copy_out(const grpc_byte_buffer *bytes, size_t off, size_t len, uint
     }
 }
 
-/* head: the first n bytes. Where the field begins, with its key, and where its bytes are. */
+/*
+ * Finds `field` in the first `n` bytes of a message. `*ret_begin` is the offset of its key, and
+ * `*ret` the range of its data.
+ */
 static bool find_field(const uint8_t *head, size_t n, uint32_t field, size_t *ret_begin,
                        struct dc_rpc_range *ret)
 {
@@ -205,7 +208,7 @@ int dc_rpc_unpack_but(const ProtobufCMessageDescriptor *desc, uint32_t field,
     struct dc_rpc_range range;
 
     *ret_range = (struct dc_rpc_range){0};
-    /* Others do not come: see dc_rpc_common_args(). */
+    /* Not expected, because dc_rpc_common_args() disables compression. */
     if (bytes->type != GRPC_BB_RAW || bytes->data.raw.compression != GRPC_COMPRESS_NONE)
         return dc_rpc_unpack(desc, bytes, ret, err);
     copy_out(bytes, 0, n, rest);
@@ -230,7 +233,7 @@ int dc_rpc_unpack_large(const ProtobufCMessageDescriptor *desc, uint32_t field,
     if (dc_rpc_unpack_but(desc, field, bytes, &range, &msg, err) != 0)
         return -1;
     ProtobufCBinaryData *to = (void *)((char *)msg + f->offset);
-    if (range.len > 0 && to->len == 0) { /* of two that stand there, the last counts */
+    if (range.len > 0 && to->len == 0) { /* If the field occurs twice, the later value wins. */
         to->data = malloc(range.len);
         if (!to->data) {
             protobuf_c_message_free_unpacked(msg, NULL);

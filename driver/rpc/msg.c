@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/msg.c - building protobuf-c messages on the heap, as the runtime frees them. */
+/* rpc/msg.c - builds protobuf-c messages on the heap. */
 #include "rpc/msg.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/redact.c - a message as text for a log, without what must not be in one. */
+/* rpc/redact.c - formats a message for logging, without its secrets. */
 #include "rpc/redact.h"
 
 #include <inttypes.h>
@@ -35,7 +35,7 @@ static void add_string(struct dc_buf *out, const uint8_t *data, size_t len)
     dc_buf_adds(out, len > STRING_MAX ? "\"..." : "\"");
 }
 
-/* scheme://user:password@host/path?query -> scheme://host/path */
+/* Appends a URL without its user info, query and fragment. */
 static void add_url(struct dc_buf *out, const uint8_t *data, size_t len)
 {
     const uint8_t *colon = memmem(data, len, "://", 3);
@@ -47,7 +47,7 @@ static void add_url(struct dc_buf *out, const uint8_t *data, size_t len)
             end = i;
     for (size_t i = start; i < end; i++)
         if (data[i] == '@')
-            host = i + 1; /* the last one: a password may hold another */
+            host = i + 1; /* Use the last '@', because a password may contain one. */
     add_string(out, data, start);
     add_string(out, data + host, end - host);
 }
@@ -93,7 +93,7 @@ static void add_message(struct dc_buf *out, const ProtobufCMessageDescriptor *de
             protobuf_c_message_descriptor_get_field(desc, f.number);
 
         if (!fd)
-            continue; /* an unknown field might be a secret of a later version */
+            continue; /* An unknown field could be a secret in a later version. */
         dc_buf_addf(out, "%s%s:", comma, fd->name);
         comma = ",";
         if (dc_redact_is_secret(fd->name))

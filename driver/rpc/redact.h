@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/redact.h - a message as text for a log, without what must not be in one. */
+/* rpc/redact.h - formats a message for logging, without its secrets. */
 #pragma once
 #include <protobuf-c/protobuf-c.h>
 #include <stdbool.h>
@@ -9,14 +9,14 @@
 #include "base/text/buf.h"
 
 /*
- * Whether a field of this name is left out. protobuf-c keeps no trace of csi_secret, so names
- * decide; test_redact compares them with every field that is marked in csi.proto.
+ * Returns true if fields with this name must not be logged. protobuf-c drops the csi_secret
+ * option, so a list of names is used. test_redact checks it against csi.proto.
  */
 bool dc_redact_is_secret(const char *field);
 
 /*
- * Append the packed message: {name:"x",secrets:<hidden>,volume:{...}}. Long strings are cut, and
- * of a URL the user and the query are left out: either may be a credential.
+ * Appends a packed message as {name:"x",secrets:<hidden>,volume:{...}}. Truncates long strings,
+ * and omits the user info and query of URLs, which may hold credentials.
  */
 void dc_redact_text(const ProtobufCMessageDescriptor *desc, const uint8_t *data, size_t len,
                     struct dc_buf *out);

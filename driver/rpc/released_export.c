@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/released_export.c - translates between StartExport and the StartFill of version 0.1 that stood for it. */
+/*
+ * rpc/released_export.c - converts between StartExport and its StartFill equivalent in version
+ * 0.1.
+ */
 #include "rpc/released_export.h"
 
 #include "base/num.h"

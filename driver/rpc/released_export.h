@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * rpc/released_export.h - exports as version 0.1 has spelled them: StartFill with `lend.export`, and a FillStatus.
+ * rpc/released_export.h - compatibility with version 0.1, where an export was a StartFill with
+ * `lend.export` and reported a FillStatus.
  *
- * An agent needs one direction for a controller of that version, a controller the other one for such an agent.
- * All results are views: they point into the message that they are made of, and into themselves, and are not freed.
+ * Agents use this for old controllers, and controllers for old agents. All results are views:
+ * they point into their input and into themselves, and need no freeing.
  */
 #pragma once
 #include <stdbool.h>
@@ -21,7 +22,10 @@ struct dc_export_request_view {
     Decant__V1alpha1__Destination destination;
 };
 
-/* from has lend.export. DC_BAD_INPUT: it is no export that StartExport could ask for. */
+/*
+ * Converts a request that has `lend.export` set. Fails with DC_BAD_INPUT if it has no
+ * StartExport equivalent.
+ */
 int dc_export_request_from_released(const Decant__V1alpha1__StartFillRequest *from,
                                     struct dc_export_request_view *ret, struct dc_err *err);
 
@@ -44,10 +48,13 @@ struct dc_released_request_view {
     Decant__V1alpha1__Push push;
 };
 
-/* from has a volume, an action and, for a push or chain, a destination. */
+/* `from` must have a volume, an action and, for a push or chain, a destination. */
 void dc_export_request_to_released(const Decant__V1alpha1__StartExportRequest *from,
                                    struct dc_released_request_view *ret);
 
-/* serves: that was the action. Also for what CancelFill and ListFills answer. */
+/*
+ * Converts a FillStatus, including those from CancelFill and ListFills. Set `serves` if the
+ * export's action was `serve`.
+ */
 void dc_export_status_from_released(const Decant__V1alpha1__FillStatus *from, bool serves,
                                     Decant__V1alpha1__ExportStatus *ret);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/rpc_client.h - gRPC calls over protobuf-c messages. Include rpc.h, which has the rest. */
+/* rpc/rpc_client.h - gRPC clients for protobuf-c messages. Include it through rpc.h. */
 #pragma once
 #include <protobuf-c/protobuf-c.h>
 #include <stdbool.h>
@@ -10,67 +10,81 @@
 struct dc_rpc_identity;
 
 /*
- * Certificate files, PEM, all three required: ca.crt, tls.crt, tls.key in one directory (the
- * layout of a kubernetes.io/tls Secret with its CA). Files are read again for a new handshake
- * when they have changed, so certificates can be rotated under a running process.
+ * TLS settings. The directory must contain ca.crt, tls.crt and tls.key in PEM format, as in a
+ * kubernetes.io/tls Secret. Changed files are reloaded for new handshakes, so certificates can
+ * be rotated without a restart.
  */
 struct dc_rpc_tls {
-    const char *dir;                  /* NULL: plaintext, allowed on unix sockets only */
-    const char *peer_name;            /* client: name the server's certificate must carry;
-                              server: common name the client's certificate must carry  */
-    struct dc_rpc_identity *identity; /* client: instead of dir; outlives it */
+    const char *dir; /* NULL means plaintext, which only Unix sockets allow. */
+    /* The name required in the peer's certificate. Servers compare it with the common name. */
+    const char *peer_name;
+    /* Alternative to `dir` for clients. Must outlive the client. */
+    struct dc_rpc_identity *identity;
 };
 
-/* A client's certificates in memory, for who is given them otherwise than in files. */
+/* Creates a holder for client certificates that do not come from files. */
 int dc_rpc_identity_new(struct dc_rpc_identity **ret, struct dc_err *err);
-void dc_rpc_identity_free(struct dc_rpc_identity *identity); /* NULL is allowed */
+void dc_rpc_identity_free(struct dc_rpc_identity *identity); /* Accepts NULL. */
 /*
- * What the next handshakes are made with; PEM texts, copied. DC_BAD_INPUT: they are none, or
- * tls_key is not of tls_crt; then all stays as it was. Any thread.
+ * Copies the PEM texts for use in future handshakes. Fails with DC_BAD_INPUT, changing nothing,
+ * if the certificate or key is invalid or they do not match. Thread-safe.
  */
 int dc_rpc_identity_set(struct dc_rpc_identity *identity, const char *ca_crt,
                         const char *tls_crt, const char *tls_key, struct dc_err *err);
 
 struct dc_rpc_client;
 
-/* Connects lazily and reconnects by itself; never fails for an absent server. */
+/*
+ * Creates a client that connects lazily and reconnects automatically. The server need not be
+ * running.
+ */
 int dc_rpc_client_new(const char *target, const struct dc_rpc_tls *tls,
                       struct dc_rpc_client **ret, struct dc_err *err);
-/* Whether it has a connection, as far as was noticed: one that has broken may still count. Any thread. */
+/*
+ * Returns true if the client is connected. A broken connection may not be noticed yet.
+ * Thread-safe.
+ */
 bool dc_rpc_client_connected(struct dc_rpc_client *client);
-/* Cancels what runs (watches get their done callback first) and frees. NULL is allowed. */
+/*
+ * Cancels running calls, waits for their done() callbacks and frees the client. Accepts NULL.
+ */
 void dc_rpc_client_free(struct dc_rpc_client *client);
 
 /*
- * One unary call; blocks up to timeout_ms. On success *ret is a message of the method's output
- * type: free it with protobuf_c_message_free_unpacked(*ret, NULL). A gRPC status becomes a kind,
- * with the server's text: the very kind of a server of this runtime, else DC_UNAVAILABLE for 14,
- * DC_EXHAUSTED for 8, the first row of DC_ERR_KINDS with that number, or DC_INTERNAL.
- * Over TLS, where no handshake succeeds, the text tells which certificate is at fault; to see that
- * takes up to a second more. *ret_status, when not NULL, gets the number itself. Any thread.
+ * Makes a unary call, blocking for up to `timeout_ms`. Free the response with
+ * protobuf_c_message_free_unpacked(*ret, NULL). `ret_status`, unless NULL, receives the gRPC
+ * status code. Thread-safe.
+ *
+ * Errors from Decant's servers keep their kind and text. For other servers, UNAVAILABLE maps to
+ * DC_UNAVAILABLE, RESOURCE_EXHAUSTED to DC_EXHAUSTED, and other codes to their first entry in
+ * DC_ERR_KINDS, or else DC_INTERNAL.
+ *
+ * After a failed TLS handshake, the error explains which certificate is wrong. That diagnosis
+ * takes up to one more second.
  */
 int dc_rpc_call(struct dc_rpc_client *client, const ProtobufCServiceDescriptor *service,
                 const char *method, const ProtobufCMessage *req, uint32_t timeout_ms,
                 ProtobufCMessage **ret, int *ret_status, struct dc_err *err);
 
-/* What a server says for machines. */
+/* The machine-readable result of a call. */
 struct dc_rpc_status {
-    int code;        /* of gRPC; 0 is OK                                               */
-    char reason[64]; /* of google.rpc.ErrorInfo; "" when there is none, or a longer one */
+    int code;        /* gRPC status code. 0 is OK. */
+    char reason[64]; /* From google.rpc.ErrorInfo. Empty if missing or too long. */
 };
 
-/* The same with *ret_status filled always; for callers that look at reasons. */
+/* Like dc_rpc_call(), but always fills in `*ret_status`, including the reason. */
 int dc_rpc_call_status(struct dc_rpc_client *client, const ProtobufCServiceDescriptor *service,
                        const char *method, const ProtobufCMessage *req, uint32_t timeout_ms,
                        ProtobufCMessage **ret, struct dc_rpc_status *ret_status,
                        struct dc_err *err);
 
 /*
- * A bytes field of a request or reply that is sent from where it is. release() is called once, when nobody
- * needs the bytes any more: also when the call could not be started; maybe after done(); any thread.
+ * A bytes field that is sent without copying. release() is called exactly once when the data is
+ * no longer needed, even if the call fails to start. It may run on any thread, and after
+ * done().
  */
 struct dc_rpc_bulk {
-    uint32_t field; /* its number; in the message itself it is empty */
+    uint32_t field; /* Field number. Leave this field empty in the message. */
     const void *data;
     size_t len;
     void (*release)(void *arg);
@@ -79,30 +93,36 @@ struct dc_rpc_bulk {
 
 /* Callbacks of dc_rpc_async_start(), on the client's thread; they must not block. */
 struct dc_rpc_events {
-    /* A message; the callee owns it. */
+    /* Called for each response. The callee owns `msg`. */
     void (*message)(void *arg, ProtobufCMessage *msg);
-    /* Last callback, exactly once: DC_OK or why it ended. */
+    /* Called last and exactly once, with the result of the call. */
     void (*done)(void *arg, const struct dc_err *err);
     void *arg;
-    const struct dc_rpc_bulk *bulk; /* NULL: none; read by dc_rpc_async_start() alone */
-    uint32_t large; /* number of a bytes field that most answers have much of; 0: none */
-    bool unary;     /* the method has one answer, which costs less to wait for */
+    const struct dc_rpc_bulk *bulk; /* Optional. Read only during dc_rpc_async_start(). */
+    uint32_t large; /* Number of a large bytes field in responses, to save one copy, or 0. */
+    bool unary;     /* The method has a single response, which allows a faster path. */
 };
 
-struct dc_rpc_async; /* a handle on an asynchronous call */
+struct dc_rpc_async; /* Handle of an asynchronous call. */
 
 /*
- * Start a unary or server-streaming call without blocking. timeout_ms 0: none. Any thread.
- * *ret is the caller's until dc_rpc_async_free(), also after done(): done() runs on another
- * thread, so the caller cannot know that it has not yet come.
+ * Starts a unary or server-streaming call without blocking. A `timeout_ms` of 0 means none.
+ * Thread-safe. `*ret` stays valid until dc_rpc_async_free(), even after done(), which runs on
+ * another thread.
  */
 int dc_rpc_async_start(struct dc_rpc_client *client, const ProtobufCServiceDescriptor *service,
                        const char *method, const ProtobufCMessage *req, uint32_t timeout_ms,
                        const struct dc_rpc_events *events, struct dc_rpc_async **ret,
                        struct dc_err *err);
-/* What the server said, in done() and after it. Until dc_rpc_async_free(). */
+/* Returns the call's final status. Valid from done() until dc_rpc_async_free(). */
 const struct dc_rpc_status *dc_rpc_async_status(const struct dc_rpc_async *call);
-/* Ask it to end; done() still comes. Any thread, also in a callback or after done(). */
+/*
+ * Cancels the call. done() is still called. Safe on any thread, in a callback, and after
+ * done().
+ */
 void dc_rpc_async_cancel(struct dc_rpc_async *call);
-/* Give the handle back; done() still comes. Any thread, also without the client. NULL allowed. */
+/*
+ * Releases the handle. done() is still called. Safe on any thread, even after the client is
+ * freed. Accepts NULL.
+ */
 void dc_rpc_async_free(struct dc_rpc_async *call);

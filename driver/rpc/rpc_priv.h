@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/rpc_priv.h - what the runtime's files share and nobody else sees. */
+/* rpc/rpc_priv.h - internals of the gRPC runtime. */
 #pragma once
 #include <grpc/grpc.h>
 #include <grpc/grpc_security.h>
@@ -12,13 +12,13 @@
 #include "base/system/thread.h"
 #include "rpc/rpc.h"
 
-/* What a completion queue hands back. Embedded in the call it belongs to. */
+/* A completion queue tag, embedded in its call. */
 struct dc_rpc_tag {
-    /* ok: the batch ran; false: the call is gone. */
+    /* Completion callback. `ok` is false if the batch failed because the call has ended. */
     void (*fn)(struct dc_rpc_tag *tag, bool ok);
     /*
-     * Released by who starts, acquired by who completes: the thread sanitizer cannot see how
-     * the library hands a tag over, and so sees this.
+     * Provides a release/acquire pair for ThreadSanitizer, which cannot see gRPC's own
+     * synchronisation.
      */
     _Atomic unsigned handed;
 };
@@ -28,61 +28,70 @@ static inline void dc_rpc_tag_hand(struct dc_rpc_tag *tag)
     atomic_fetch_add_explicit(&tag->handed, 1, memory_order_release);
 }
 
-/* Run tags until the queue is shut down and empty. The tags' functions never block. */
+/* Dispatches completions until the queue is shut down and drained. Callbacks must not block. */
 void dc_rpc_loop(grpc_completion_queue *cq);
 /*
- * Clear what the calls before have left below the caller's frame: the dynamic linker saves vector
- * registers there when a function is called for the first time, and they may hold what was copied last.
+ * Wipes the stack below the caller's frame. The dynamic linker saves vector registers there
+ * during lazy binding, and they may contain recently copied secrets.
  */
 void dc_rpc_forget_stack(void);
 
-/* See lock_checks.c. False: this build of the library has no such switch. */
+/*
+ * Disables Abseil's deadlock detection (see lock_checks.c). Returns false if this build lacks
+ * the switch.
+ */
 bool dc_rpc_stop_lock_checks(void);
-/* Start a batch that cannot fail unless we broke the library's rules. */
+/* Starts a batch and asserts success, since it fails only if the gRPC API is misused. */
 void dc_rpc_batch(grpc_call *call, const grpc_op *ops, size_t n, struct dc_rpc_tag *tag);
 /*
- * Settings that servers and clients share: at most DC_RPC_COMMON_ARGS are written. remote: the peer may be on
- * another machine.
+ * Writes up to DC_RPC_COMMON_ARGS channel arguments common to servers and clients, and returns
+ * their count. Set `remote` if the peer may be on another host.
  */
 #define DC_RPC_COMMON_ARGS 5
 size_t dc_rpc_common_args(grpc_arg *args, bool remote);
 grpc_arg dc_rpc_int_arg(const char *key, int value);
-/* CLOCK_MONOTONIC deadline; timeout_ms 0: never. */
+/* Returns a monotonic deadline, which is infinite if `timeout_ms` is 0. */
 gpr_timespec dc_rpc_deadline(uint32_t timeout_ms);
 grpc_slice dc_rpc_slice(const char *text);
 
-/* --- message_codec.c: messages to bytes and back; both ways are checked by dc_wire_check(). --- */
+/* --- message_codec.c: packing and unpacking, both validated by dc_wire_check() --- */
 
 int dc_rpc_pack(const ProtobufCMessage *msg, grpc_byte_buffer **ret, struct dc_err *err);
-/* *ret: free with protobuf_c_message_free_unpacked(*ret, NULL). */
+/* Free the result with protobuf_c_message_free_unpacked(*ret, NULL). */
 int dc_rpc_unpack(const ProtobufCMessageDescriptor *desc, grpc_byte_buffer *bytes,
                   ProtobufCMessage **ret, struct dc_err *err);
-/* bulk NULL: none. It is released when *ret is destroyed, or at once when this fails. */
+/*
+ * Packs `msg` and the optional `bulk` field. `bulk` is released with `*ret`, or immediately on
+ * failure.
+ */
 int dc_rpc_pack_bulk(const ProtobufCMessage *msg, const struct dc_rpc_bulk *bulk,
                      grpc_byte_buffer **ret, struct dc_err *err);
 
-/* Where in a message a bytes field is that was left out. */
+/* The position of a bytes field within a packed message. */
 struct dc_rpc_range {
     size_t off, len;
 };
-/* All but the bytes of one field; len 0 when it is not there, or could not be left out. */
+/*
+ * Unpacks everything except `field`, and returns that field's position. Its length is 0 if the
+ * field is absent or had to be unpacked normally.
+ */
 int dc_rpc_unpack_but(const ProtobufCMessageDescriptor *desc, uint32_t field,
                       grpc_byte_buffer *bytes, struct dc_rpc_range *ret_range,
                       ProtobufCMessage **ret, struct dc_err *err);
-/* As dc_rpc_unpack(), and a large field is copied once, not twice. */
+/* Like dc_rpc_unpack(), but copies the large `field` once instead of twice. */
 int dc_rpc_unpack_large(const ProtobufCMessageDescriptor *desc, uint32_t field,
                         grpc_byte_buffer *bytes, ProtobufCMessage **ret, struct dc_err *err);
-/* The bytes in one piece; unref it. */
+/* Returns the buffer's content as one slice, which the caller must unref. */
 int dc_rpc_flatten(grpc_byte_buffer *bytes, grpc_slice *ret, struct dc_err *err);
 /*
- * Free what a peer has sent, or NULL. It is cleared, as it may be a secret: it lies in what the
- * connection reads into, which lives as long as the connection.
+ * Frees a received buffer, which may be NULL. Buffers of at most DC_WIPE_MAX bytes are wiped
+ * first, because secrets would otherwise linger in the connection's memory.
  */
 void dc_rpc_forget(grpc_byte_buffer *received);
 
-/* --- status.c: our kinds and gRPC's codes --- */
+/* --- status.c: mapping between error kinds and gRPC status codes --- */
 
-/* How a call has ended, as the library tells it. The metadata's bytes go with the call. */
+/* The final status of a call, as received from gRPC. The call owns the metadata's bytes. */
 struct dc_rpc_end {
     grpc_status_code status;
     grpc_slice text;
@@ -90,44 +99,44 @@ struct dc_rpc_end {
 };
 
 void dc_rpc_end_done(struct dc_rpc_end *end);
-/* Note the status and its reason; record it as a failure, and return -1, unless it is OK. */
+/* Fills in `*ret_status`. Unless the status is OK, also sets `err` and returns -1. */
 int dc_rpc_end_read(const struct dc_rpc_end *end, const char *method,
                     struct dc_rpc_status *ret_status, struct dc_err *err);
 
-/* --- status.c, too: google.rpc.Status with one ErrorInfo, as it travels --- */
+/* --- status.c: error details as a google.rpc.Status with one ErrorInfo --- */
 
 #define DC_RPC_DETAILS_KEY "grpc-status-details-bin"
-/* In the domain of this runtime a reason may be a kind's. */
+/* Our ErrorInfo domain, in which the reason may identify an error kind. */
 #define DC_RPC_DOMAIN "decant.dev"
 
-/* An ErrorInfo. Its metadata are the fields of base/err.h. */
+/* A parsed ErrorInfo. Its metadata carries the error details of base/err.h. */
 struct dc_rpc_details {
     char reason[64];
-    bool ours; /* its domain */
+    bool ours; /* The domain is DC_RPC_DOMAIN. */
     enum dc_remedy remedy;
     int http_status;
     bool checksum_differs;
 };
 
 grpc_slice dc_rpc_details_pack(const struct dc_err *err, const char *reason);
-/* The first ErrorInfo in *bytes. False: there is none, or it is not well-formed. */
+/* Parses the first ErrorInfo in `bytes`. Returns false if there is no valid one. */
 bool dc_rpc_details_read(const grpc_slice *bytes, struct dc_rpc_details *ret);
 
-/* --- unix.c: a listening unix socket of our own --- */
+/* --- unix.c: the Unix socket listener --- */
 
 struct dc_rpc_unix;
 
-/* Users who may connect: root, this process's own, and these. */
+/* Listens on `path`. Only root, the process's own user and `uids` may connect. */
 int dc_rpc_unix_listen(const char *path, const uid_t *uids, size_t n_uids,
                        struct dc_rpc_unix **ret, struct dc_err *err);
-/* Hand every connection to accepted(), on a thread of its own. */
+/* Starts a thread that passes each authorised connection to accepted(). */
 int dc_rpc_unix_serve(struct dc_rpc_unix *u, void (*accepted)(void *arg, int fd), void *arg,
                       struct dc_err *err);
-/* Take no more connections; the socket stays on disk, and ours, until the free. */
+/* Stops accepting connections. The socket file and its lock remain until dc_rpc_unix_free(). */
 void dc_rpc_unix_stop(struct dc_rpc_unix *u);
-void dc_rpc_unix_free(struct dc_rpc_unix *u); /* NULL is allowed */
+void dc_rpc_unix_free(struct dc_rpc_unix *u); /* Accepts NULL. */
 
-/* --- workers.c: a bounded pool of threads, made when needed --- */
+/* --- workers.c: a bounded thread pool that grows on demand --- */
 
 struct dc_rpc_job {
     void (*run)(struct dc_rpc_job *job);
@@ -138,9 +147,9 @@ struct dc_rpc_workers;
 
 int dc_rpc_workers_new(unsigned threads, unsigned queue, struct dc_rpc_workers **ret,
                        struct dc_err *err);
-/* False: every thread is busy and the queue is full, or the pool is stopping. Any thread. */
+/* Queues a job. Returns false if the queue is full or the pool is stopping. Thread-safe. */
 bool dc_rpc_workers_submit(struct dc_rpc_workers *w, struct dc_rpc_job *job);
-/* Run what is queued, then join; what is submitted later is refused. */
+/* Runs the queued jobs and joins the threads. Later submissions are rejected. */
 void dc_rpc_workers_stop(struct dc_rpc_workers *w);
-/* Stops them, if nobody has. NULL is allowed. */
+/* Stops the pool if necessary, and frees it. Accepts NULL. */
 void dc_rpc_workers_free(struct dc_rpc_workers *w);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/runtime.c - the gRPC library as a whole: start, stop, its log, its completion queues. */
+/* rpc/runtime.c - gRPC initialisation, shutdown, logging and completion queues. */
 #include <assert.h>
 #include <grpc/compression.h>
 #include <grpc/support/log.h>
@@ -10,14 +10,14 @@
 #include "rpc/rpc_priv.h"
 
 /*
- * The library is chatty about peers that misbehave; to us that is debugging. Only its last words,
- * before it aborts the process, are everyone's.
+ * Logs gRPC's messages at debug level, because it is noisy about misbehaving peers. Failed
+ * assertions are logged as errors.
  */
 static void log_line(gpr_log_func_args *args)
 {
     const char *slash = strrchr(args->file, '/');
 
-    /* Not our text: the gRPC library's. */
+    /* Not our text: this message comes from the gRPC library, which offers no error code. */
     if (args->severity == GPR_LOG_SEVERITY_ERROR && strstr(args->message, "assertion failed"))
         dc_log(DC_LOG_ERROR, "grpc", args->message, {"file", slash ? slash + 1 : args->file});
 
@@ -35,7 +35,7 @@ void dc_rpc_init(void)
 
 void dc_rpc_exit(void)
 {
-    grpc_shutdown_blocking(); /* or its threads outlive main() */
+    grpc_shutdown_blocking(); /* Block, so that no gRPC thread outlives main(). */
 }
 
 __attribute__((noinline)) void dc_rpc_forget_stack(void)
@@ -81,13 +81,15 @@ size_t dc_rpc_common_args(grpc_arg *args, bool remote)
     size_t n = 0;
 
     args[n++] = dc_rpc_int_arg(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, DC_RPC_MAX_MESSAGE);
-    /* Plain bytes alone: the library unpacks a compressed message whole before it measures it. */
+    /*
+     * Disable compression, because gRPC decompresses a whole message before checking its size.
+     */
     args[n++] = dc_rpc_int_arg(GRPC_COMPRESSION_CHANNEL_ENABLED_ALGORITHMS_BITSET,
                                1 << GRPC_COMPRESS_NONE);
     /*
-     * A peer whose node has vanished sends no RST; 30 s without a sign of life ends the call. A unix socket
-     * always tells of its peer's end. CSI drivers listen on those, and grpc-go's server closes a connection
-     * at the third ping in a row that comes within five minutes of the one before.
+     * A peer on a dead node sends no RST, so keepalives end the call after 30 s of silence.
+     * Unix sockets need none, and CSI drivers would object: grpc-go closes a connection after
+     * three pings less than five minutes apart.
      */
     if (remote) {
         args[n++] = dc_rpc_int_arg(GRPC_ARG_KEEPALIVE_TIME_MS, 20000);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/server.c - listen, serve, and stop without losing a call that could have finished. */
+/* rpc/server.c - starts a gRPC server and stops it gracefully. */
 #include <errno.h>
 #include <grpc/grpc_posix.h>
 #include <stdlib.h>
@@ -11,12 +11,15 @@
 #include "decant/cleanup.h"
 #include "rpc/call.h"
 
-/* Incoming calls that the library may hand over before we ask for more. */
+/* Number of outstanding grpc_server_request_call() requests. */
 #define SLOTS 8
-/* Calls on one connection: bounds what a peer can make us hold to 128 messages. */
+/*
+ * Concurrent calls per connection. Limits the number of messages that a peer can make us
+ * buffer.
+ */
 #define STREAMS_MAX 128
 
-/* How long answers may take from the socket to the client's eyes. */
+/* Time for clients to read their last responses before connections are closed. */
 #define LINGER_NS 30000000
 
 static const char unix_scheme[] = "unix://";
@@ -45,7 +48,7 @@ static void on_accepted(void *arg, int fd)
     struct dc_rpc_server *s = arg;
     grpc_server_credentials *creds = grpc_insecure_server_credentials_create();
 
-    grpc_server_add_channel_from_fd(s->grpc, fd, creds); /* takes fd */
+    grpc_server_add_channel_from_fd(s->grpc, fd, creds); /* gRPC takes ownership of `fd`. */
     grpc_server_credentials_release(creds);
 }
 
@@ -94,15 +97,17 @@ static int server_init(struct dc_rpc_server *s, const struct dc_rpc_server_confi
     grpc_arg list[DC_RPC_COMMON_ARGS + 4];
     size_t n = 0;
 
-    if (config->max_request > 0) /* of two values, the first one counts */
+    /* Overrides the common limit, because gRPC uses the first value. */
+    if (config->max_request > 0)
         list[n++] =
             dc_rpc_int_arg(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, (int)config->max_request);
     n += dc_rpc_common_args(list + n, config->tls.dir != NULL);
     dc_monitor_init(&s->monitor);
 
     list[n++] = dc_rpc_int_arg(GRPC_ARG_MAX_CONCURRENT_STREAMS, STREAMS_MAX);
-    list[n++] = dc_rpc_int_arg(GRPC_ARG_ALLOW_REUSEPORT, 0); /* a port taken is an error */
-    /* Clients of this runtime ping an idle call every 20 s; the default forbids that. */
+    /* Fail if the port is already in use. */
+    list[n++] = dc_rpc_int_arg(GRPC_ARG_ALLOW_REUSEPORT, 0);
+    /* Our clients ping idle calls every 20 s, which the default setting forbids. */
     list[n++] = dc_rpc_int_arg(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 5000);
     grpc_channel_args args = {n, list};
 
@@ -184,8 +189,8 @@ void dc_rpc_server_hold(struct dc_rpc_server *s, int change)
 }
 
 /*
- * The library is down when its connections are gone; events of their calls may still come, and what
- * they start needs the queue.
+ * Also requires all calls to be freed: their events can arrive after gRPC has shut down, and
+ * may start batches that need the queue.
  */
 static bool is_down(const struct dc_rpc_server *s)
 {
@@ -197,7 +202,7 @@ static bool is_quiet(const struct dc_rpc_server *s)
     return s->live == 0;
 }
 
-/* Wait until what holds; false when timeout_ms were too few. */
+/* Waits until what() returns true. Returns false on timeout. */
 static bool wait_until(struct dc_rpc_server *s, bool (*what)(const struct dc_rpc_server *s),
                        uint32_t timeout_ms)
 {
@@ -212,9 +217,9 @@ static bool wait_until(struct dc_rpc_server *s, bool (*what)(const struct dc_rpc
 }
 
 /*
- * Let running calls finish before the library hears of the end. It closes a connection as soon as
- * its last call is sent, and a client that was just writing then fails a call whose answer lies
- * unread in its socket; so the answers get a moment on their way, too.
+ * Lets running calls finish before gRPC shuts down, then pauses briefly. gRPC closes a
+ * connection right after its last response, and a client that is writing at that moment would
+ * fail without reading it.
  */
 static void let_finish(struct dc_rpc_server *s, uint32_t grace_ms)
 {
@@ -229,24 +234,25 @@ static void let_finish(struct dc_rpc_server *s, uint32_t grace_ms)
 }
 
 /*
- * The order matters: no more calls, then no more handlers, then no more events. Cancelling also cuts
- * connections without a call: left to itself the library waits until the client closes them, and
- * an idle one of another process looks at its socket every five seconds.
+ * The order matters: stop calls, then handlers, then events. Cancelling also closes idle
+ * connections. Otherwise gRPC waits for the clients, and an idle one polls only every five
+ * seconds.
  */
 void dc_rpc_server_stop(struct dc_rpc_server *s, uint32_t grace_ms)
 {
     if (!s)
         return;
     dc_rpc_unix_stop(s->listener);
-    if (s->thread_runs) /* else start failed half-way */
+    if (s->thread_runs) /* False if startup failed. */
         let_finish(s, grace_ms);
     dc_rpc_tag_hand(&s->down_tag);
     grpc_server_shutdown_and_notify(s->grpc, s->cq, &s->down_tag);
     grpc_server_cancel_all_calls(s->grpc);
     for (unsigned i = 0; i < s->n_workers; i++)
-        dc_rpc_workers_stop(s->workers[i]); /* a request that comes yet is refused by them */
+        dc_rpc_workers_stop(s->workers[i]); /* Stopped pools reject late requests. */
+    /* Cannot hang, because all calls are cancelled and all handlers have returned. */
     if (s->thread_runs)
-        (void)wait_until(s, is_down, UINT32_MAX); /* nothing is left that could hold it up */
+        (void)wait_until(s, is_down, UINT32_MAX);
 
     grpc_completion_queue_shutdown(s->cq);
     if (s->thread_runs)
@@ -273,7 +279,7 @@ int dc_rpc_server_start(const struct dc_rpc_server_config *config, struct dc_rpc
     if (!s)
         return dc_fail(err, DC_NO_MEMORY, 0, "server");
     if (server_init(s, config, err) != 0 || server_listen(s, config, err) != 0) {
-        grpc_server_start(s->grpc); /* the library demands a start before the shutdown */
+        grpc_server_start(s->grpc); /* gRPC requires a start before a shutdown. */
         dc_rpc_server_stop(s, 0);
         return -1;
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/status.c - how a call has ended: our error kinds as gRPC's codes, and the details that go with them. */
+/* rpc/status.c - converts between errors and gRPC status codes with details. */
 #include <grpc/slice.h>
 #include <grpc/status.h>
 #include <stdio.h>
@@ -11,16 +11,19 @@
 #include "rpc/rpc_priv.h"
 #include "rpc/wire.h"
 
-/* --- For machines: google.rpc.Status with one ErrorInfo --- */
+/* --- Error details: a google.rpc.Status with one ErrorInfo --- */
 
-/* Of Any.type_url only what stands behind the last slash counts. */
+/* Only the part of Any.type_url after the last slash is significant. */
 #define TYPE_PREFIX "type.googleapis.com/"
 
 #define KEY_REMEDY           "remedy"
 #define KEY_HTTP_STATUS      "httpStatus"
 #define KEY_CHECKSUM_DIFFERS "checksumDiffers"
 
-/* The bytes of text; a text cut in the middle of a character ends before it. 0: it is no text. */
+/*
+ * Returns the length of `text` without a truncated final UTF-8 character, or 0 if it is not
+ * UTF-8.
+ */
 static size_t whole_text(const char *text)
 {
     size_t len = strlen(text);
@@ -39,7 +42,10 @@ static grpc_slice pack_message(const ProtobufCMessage *msg)
     return slice;
 }
 
-/* All is borrowed: entries and info->metadata have room for it. */
+/*
+ * Adds an entry that borrows `key` and `value`. `entries` and `info->metadata` must have room
+ * for it.
+ */
 static void add_metadata(Google__Rpc__ErrorInfo *info,
                          Google__Rpc__ErrorInfo__MetadataEntry *entries, const char *key,
                          const char *value)
@@ -124,7 +130,7 @@ static bool read_info(const Google__Protobuf__Any *any, struct dc_rpc_details *r
     return true;
 }
 
-/* The library bounds metadata to some 8 KiB, and so what this takes. */
+/* No memory limit is needed here, because gRPC limits metadata to about 8 KiB. */
 bool dc_rpc_details_read(const grpc_slice *bytes, struct dc_rpc_details *ret)
 {
     Google__Rpc__Status *status =
@@ -140,9 +146,12 @@ bool dc_rpc_details_read(const grpc_slice *bytes, struct dc_rpc_details *ret)
     return found;
 }
 
-/* --- Kinds and codes --- */
+/* --- Error kinds and status codes --- */
 
-/* decant/err.h writes numbers, so that base needs no gRPC header; a row not named here fails. */
+/*
+ * decant/err.h uses plain numbers to avoid including gRPC headers. They are checked against
+ * these definitions, and a missing kind fails to compile.
+ */
 #define CODE_BAD_INPUT     GRPC_STATUS_INVALID_ARGUMENT
 #define CODE_NOT_FOUND     GRPC_STATUS_NOT_FOUND
 #define CODE_EXISTS        GRPC_STATUS_ALREADY_EXISTS
@@ -172,13 +181,16 @@ bool dc_rpc_details_read(const grpc_slice *bytes, struct dc_rpc_details *ret)
 DC_ERR_KINDS(X)
 #undef X
 
-/* The first row with that number, or DC_INTERNAL. */
+/* Maps a status code to the first matching kind in DC_ERR_KINDS, or to DC_INTERNAL. */
 static enum dc_err_kind number_kind(int status)
 {
-    /* REMOTE stands first with this number, but means a source, not the peer of a call. */
+    /*
+     * The first match would be DC_REMOTE, which refers to a data source rather than an RPC
+     * peer.
+     */
     if (status == GRPC_STATUS_UNAVAILABLE)
         return DC_UNAVAILABLE;
-    /* A peer's limit, or ours for its message; not this process's memory. */
+    /* This means a peer's limit or the message size limit, not a local lack of memory. */
     if (status == GRPC_STATUS_RESOURCE_EXHAUSTED)
         return DC_EXHAUSTED;
 #define X(name, grpc, retry, reason) \
@@ -189,7 +201,7 @@ static enum dc_err_kind number_kind(int status)
     return DC_INTERNAL;
 }
 
-/* Two kinds may share a number: the reason of a server of ours tells which of them it was. */
+/* Several kinds share a status code, so use the reason sent by a Decant server to pick one. */
 static enum dc_err_kind exact_kind(int status, const char *reason)
 {
     enum dc_err_kind kind = dc_err_kind_of(reason);
@@ -197,7 +209,10 @@ static enum dc_err_kind exact_kind(int status, const char *reason)
     return dc_err_grpc(kind) == status ? kind : number_kind(status);
 }
 
-/* Details that cannot be read are none: the status counts without them. */
+/*
+ * Returns the error details from the trailing metadata, or zeros if they are missing or
+ * invalid.
+ */
 static struct dc_rpc_details find_details(const struct dc_rpc_end *end)
 {
     struct dc_rpc_details details = {0};

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * rpc/tls_diagnosis.c - what is wrong with a TLS handshake.
+ * rpc/tls_diagnosis.c - explains why a TLS handshake failed.
  *
- * The library tells a client "certificate verify failed", or, of a server that has refused it,
- * "Socket closed". So after a failure this makes the handshake once more, by itself, and looks
- * what OpenSSL says. What comes of it is a text and nothing else: it decides nothing.
+ * gRPC reports only "certificate verify failed", or "Socket closed" if the server rejects the
+ * client. This file repeats the handshake with OpenSSL to find the cause. The result is used
+ * only in error messages.
  */
 #include <errno.h>
 #include <netdb.h>
@@ -29,7 +29,7 @@ struct look {
     int fd;
     SSL_CTX *ctx;
     SSL *ssl;
-    BIO *in, *out; /* the connection's; owned by ssl */
+    BIO *in, *out; /* Memory BIOs, owned by `ssl`. */
     uint64_t until_ns;
 };
 
@@ -41,7 +41,7 @@ static void handshake_done(struct look *l)
     ERR_clear_error();
 }
 
-/* Of a peer that nobody vouches for: what is no plain letter becomes a question mark. */
+/* Returns the common name. It is untrusted, so anything but printable ASCII becomes '?'. */
 static const char *common_name(X509_NAME *name, char ret[static 64])
 {
     if (X509_NAME_get_text_by_NID(name, NID_commonName, ret, 64) < 0)
@@ -61,7 +61,10 @@ static const char *format_date(const ASN1_TIME *time, char ret[static 32])
     return ret;
 }
 
-/* What its holder could see about a certificate; "" when it looks good. */
+/*
+ * Describes a problem with the certificate's validity period or key usage. Empty if there is
+ * none.
+ */
 static void cert_fault(X509 *x, bool server, char ret[static 96])
 {
     char when[32];
@@ -86,7 +89,7 @@ bool dc_rpc_own_fault(const struct dc_rpc_pems *pems, bool server,
     char fault[96], cn[64];
 
     if (!x)
-        return false; /* loading it has failed before */
+        return false; /* Loading has already reported this. */
     cert_fault(x, server, fault);
     if (!fault[0])
         return false;
@@ -95,7 +98,7 @@ bool dc_rpc_own_fault(const struct dc_rpc_pems *pems, bool server,
     return true;
 }
 
-/* Numbers alone: looking up names could take any time. */
+/* Connects to a numeric address only, because a DNS lookup could exceed the deadline. */
 static int dial_server(const char *target, uint64_t until_ns)
 {
     const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
@@ -127,13 +130,17 @@ static int dial_server(const char *target, uint64_t until_ns)
     return dc_steal_fd(&fd);
 }
 
-/* Through buffers: OpenSSL's own writing to a closed socket would raise SIGPIPE. */
+/*
+ * Sends OpenSSL's buffered output. If OpenSSL wrote to a closed socket itself, it would raise
+ * SIGPIPE.
+ */
 static void handshake_send(struct look *l)
 {
     char bytes[4096];
 
+    /* A failure shows up when receiving. */
     for (int n; (n = BIO_read(l->out, bytes, sizeof bytes)) > 0;)
-        (void)send(l->fd, bytes, (size_t)n, MSG_NOSIGNAL); /* what is lost, a reply shows */
+        (void)send(l->fd, bytes, (size_t)n, MSG_NOSIGNAL);
 }
 
 static bool handshake_receive(struct look *l)
@@ -177,7 +184,7 @@ static bool add_trusted_certs(SSL_CTX *ctx, const char *pem)
             X509_free(x);
             return false;
         }
-    ERR_clear_error(); /* the end of the file is an error to the reader */
+    ERR_clear_error(); /* The PEM reader reports end of input as an error. */
     return b != NULL;
 }
 
@@ -202,7 +209,7 @@ static bool handshake_begin(struct look *l, const struct dc_rpc_pems *pems, cons
     l->ctx = SSL_CTX_new(TLS_client_method());
     if (!l->ctx || !add_trusted_certs(l->ctx, pems->text[0]) || !show_own(l->ctx, pems))
         return false;
-    /* Go on without trust, so that a server's own objections are seen as well. */
+    /* Continue even if verification fails, to see whether the server rejects us too. */
     SSL_CTX_set_verify(l->ctx, SSL_VERIFY_NONE, NULL);
     (void)SSL_CTX_set_alpn_protos(l->ctx, h2, sizeof h2 - 1);
     l->ssl = SSL_new(l->ctx);
@@ -213,7 +220,7 @@ static bool handshake_begin(struct look *l, const struct dc_rpc_pems *pems, cons
         BIO_free(l->out);
         return false;
     }
-    SSL_set_bio(l->ssl, l->in, l->out); /* takes both */
+    SSL_set_bio(l->ssl, l->in, l->out); /* Takes ownership of both BIOs. */
     (void)BIO_set_mem_eof_return(l->in, -1);
     if (peer_name)
         (void)SSL_set_tlsext_host_name(l->ssl, peer_name);
@@ -249,7 +256,7 @@ static bool server_fault(const struct look *l, const char *peer_name,
     return true;
 }
 
-/* The server has seen our certificate and gone away. */
+/* Explains why the server may have closed the connection after seeing our certificate. */
 static void explain_refusal(const struct dc_rpc_pems *pems, char ret[static DC_RPC_WHY_MAX])
 {
     DC_AUTO(dc_x509_free_at) X509 *x = dc_pem_read_cert(pems->text[1]);
@@ -286,9 +293,9 @@ bool dc_rpc_tls_why(const struct dc_rpc_tls *tls, const char *target,
     if (server_fault(&l, tls->peer_name, ret_why))
         return true;
     if (shook && handshake_do(&l, read_byte))
-        return false; /* it speaks to us */
+        return false; /* The server accepted us. */
     if (!SSL_get0_peer_certificate(l.ssl) || dc_clock_ns() >= l.until_ns)
-        return false; /* it is slow or it ends, and says nothing */
+        return false; /* Inconclusive: the server is slow or shutting down. */
     explain_refusal(&pems, ret_why);
     return true;
 }

@@ -3,8 +3,8 @@
 #pragma once
 
 /*
- * On a slow link, one message takes long although bytes keep arriving. So silence is detected by
- * the channel's keepalive, within 30 s. This deadline is for a peer that responds to pings while
- * its storage hangs.
+ * On a slow link, one message takes long although bytes keep arriving. So silence is detected
+ * by the channel's keepalive, within 30 s. This deadline is for a peer that responds to pings
+ * while its storage hangs.
  */
 #define DC_RPC_TRANSFER_MS 600000u

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * rpc/trim_memory.c - the memory of a process: give back what only the start has needed, keep what is
- * needed again and again.
+ * rpc/trim_memory.c - releases memory needed only at startup, and retains memory that is
+ * reused.
  *
- * gRPC comes with some sixty libraries, and to bind and to construct them touches most of their
- * pages: 15 of the 21 MiB that an idle agent held, and which it does not look at while it is idle.
- * They are clean pages of files. Unmapped, they stay in the page cache, and what is needed comes
- * back at a microsecond a page.
+ * gRPC loads about sixty libraries, and initialising them touches most of their pages: 15 of
+ * the 21 MiB of an idle agent. These are clean file pages. Once dropped they stay in the page
+ * cache, and fault back in at about a microsecond each.
  */
 #include <malloc.h>
 #include <stdio.h>
@@ -19,16 +18,19 @@
 
 struct mapping {
     uintptr_t begin, end;
-    bool lossless; /* private, of a file, and cannot be written */
+    bool lossless; /* A private, read-only file mapping. */
 };
 
 static void file_close(FILE **f)
 {
     if (*f)
-        (void)fclose(*f); /* read only: nothing to lose */
+        (void)fclose(*f); /* Errors do not matter for a read-only file. */
 }
 
-/* "55d0c0000000-55d0c0021000 r-xp 00000000 fe:00 1234    /usr/lib/libgrpc.so.29" */
+/*
+ * Parses a mapping's header line in smaps:
+ *   55d0c0000000-55d0c0021000 r-xp 00000000 fe:00 1234    /usr/lib/libgrpc.so.29
+ */
 static bool is_mapping(const char *line, struct mapping *ret)
 {
     struct mapping m;
@@ -48,10 +50,7 @@ static bool is_mapping(const char *line, struct mapping *ret)
     return true;
 }
 
-/*
- * A page that a debugger or a probe has written to counts as anonymous; a mapping with one is left
- * alone.
- */
+/* Skips mappings with anonymous pages, such as those that a debugger or uprobe has modified. */
 void dc_rpc_settle(void)
 {
     DC_AUTO(file_close) FILE *f = fopen("/proc/self/smaps", "re");
@@ -61,21 +60,22 @@ void dc_rpc_settle(void)
     while (f && fgets(line, sizeof line, f)) {
         if (is_mapping(line, &m) || !m.lossless || strncmp(line, "Anonymous:", 10) != 0)
             continue;
+        /* Failure is harmless. */
         if (strcmp(line + strcspn(line, "0123456789"), "0 kB\n") == 0)
-            (void)madvise((void *)m.begin, m.end - m.begin, MADV_DONTNEED); /* or it stays */
+            (void)madvise((void *)m.begin, m.end - m.begin, MADV_DONTNEED);
     }
 }
 
 /*
- * Messages come and go in slices of 8 KiB, all of one at once, and in one piece where they are packed and unpacked. By
- * default the C library gives back what is more than 128 KiB at the end of a heap, and maps each block of that size again:
- * the pages of every message would be cleared and mapped by the kernel again.
+ * Each message allocates and frees many 8 KiB slices and one large block. By default, glibc
+ * trims the heap and uses mmap() above 128 KiB, so the kernel would map and zero fresh pages
+ * for every message.
  */
 #define KEEP  (4 << 20)
-#define BLOCK (2 << 20) /* more than any message has */
+#define BLOCK (2 << 20) /* Larger than any message. */
 
 void dc_rpc_keep_memory(void)
 {
-    (void)mallopt(M_TRIM_THRESHOLD, KEEP); /* or it stays slower */
+    (void)mallopt(M_TRIM_THRESHOLD, KEEP); /* Failure only costs speed. */
     (void)mallopt(M_MMAP_THRESHOLD, BLOCK);
 }

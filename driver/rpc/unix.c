@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * rpc/unix.c - a listening unix socket of our own.
+ * rpc/unix.c - the Unix socket listener.
  *
- * gRPC's own would unlink a live server's socket, and the first server's shutdown the second's.
- * Here a lock on PATH.lock says who owns the path, the socket has mode 0600 from the start, and the
- * kernel says who connects.
+ * gRPC's own listener would unlink the socket of another live server, at both startup and
+ * shutdown. Here a lock on PATH.lock determines who owns the path, the socket has mode 0600
+ * from the start, and clients are identified with SO_PEERCRED.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -30,11 +30,12 @@
 struct dc_rpc_unix {
     struct sockaddr_un addr;
     int lock_fd, fd, stop_fd;
-    uid_t uids[DC_RPC_UIDS_MAX + 2]; /* who may connect */
+    uid_t uids[DC_RPC_UIDS_MAX + 2]; /* Users who may connect. */
     size_t n_uids;
-    uint64_t warned_ns; /* the accepting thread's */
-    unsigned refused;   /* since then             */
-    dev_t dev;          /* of the socket we made: what is there at the end may be another's */
+    uint64_t warned_ns; /* Time of the last warning. Used only by the accepting thread. */
+    unsigned refused;   /* Connections rejected since the last warning. */
+    /* With `ino`, identifies our socket file, so that a replacement is not unlinked. */
+    dev_t dev;
     ino_t ino;
     pthread_t thread;
     bool thread_runs;
@@ -57,7 +58,7 @@ static int lock_path(const char *path, int *ret, struct dc_err *err)
     return 0;
 }
 
-/* A server that takes no lock of ours may live behind the path all the same. */
+/* Detects a live server that does not use our lock file. */
 static bool has_listener(const struct sockaddr_un *addr)
 {
     dc_autoclose int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
@@ -90,11 +91,15 @@ static int bind_path(struct dc_rpc_unix *u, mode_t mode, struct dc_err *err)
     u->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (u->fd < 0)
         return dc_fail(err, DC_DEVICE, errno, "unix socket");
-    /* bind() gives the file the mode of the socket, less the umask: never wider, not even once. */
+    /*
+     * bind() creates the file with the socket's mode, so it is never too permissive, even
+     * briefly.
+     */
+    /* Undo the umask. */
     if (fchmod(u->fd, mode) != 0 ||
         bind(u->fd, (struct sockaddr *)&u->addr, sizeof u->addr) != 0 ||
-        (mode != 0600 && chmod(u->addr.sun_path, mode) != 0) || /* the umask is for files */
-        listen(u->fd, BACKLOG) != 0 || lstat(u->addr.sun_path, &st) != 0)
+        (mode != 0600 && chmod(u->addr.sun_path, mode) != 0) || listen(u->fd, BACKLOG) != 0 ||
+        lstat(u->addr.sun_path, &st) != 0)
         return dc_fail(err, DC_DEVICE, errno, "listen on %s", u->addr.sun_path);
     u->dev = st.st_dev;
     u->ino = st.st_ino;
@@ -135,7 +140,7 @@ int dc_rpc_unix_listen(const char *path, const uid_t *uids, size_t n_uids,
     return 0;
 }
 
-/* At most one line a second: whoever is refused could otherwise fill the log. */
+/* Logs at most once per second, so that a rejected client cannot flood the log. */
 static void warn_refused(struct dc_rpc_unix *u, const struct ucred *peer)
 {
     char uid[16], pid[16], times[16];
@@ -153,7 +158,7 @@ static void warn_refused(struct dc_rpc_unix *u, const struct ucred *peer)
     u->refused = 0;
 }
 
-/* The user is the one who called connect(), whoever has the socket now. */
+/* Checks the user who called connect(), even if the socket has since been passed on. */
 static bool may_connect(struct dc_rpc_unix *u, int fd)
 {
     struct ucred peer;
@@ -192,7 +197,7 @@ static void *accept_main(void *arg)
             take_connection(u, fd);
         } else if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
             dc_debug("proto", "accept on %s: errno %d", u->addr.sun_path, errno);
-            (void)poll(&fds[1], 1, 100); /* the connection waits; do not spin on it */
+            (void)poll(&fds[1], 1, 100); /* Back off, because the connection stays pending. */
         }
     }
     return NULL;
@@ -214,7 +219,7 @@ void dc_rpc_unix_stop(struct dc_rpc_unix *u)
 {
     if (!u || !u->thread_runs)
         return;
-    (void)eventfd_write(u->stop_fd, 1); /* cannot fail: the counter is 0 */
+    (void)eventfd_write(u->stop_fd, 1); /* Cannot fail, because the counter is 0. */
     pthread_join(u->thread, NULL);
     u->thread_runs = false;
 }
@@ -228,9 +233,9 @@ void dc_rpc_unix_free(struct dc_rpc_unix *u)
     dc_rpc_unix_stop(u);
     if (u->ino != 0 && lstat(u->addr.sun_path, &st) == 0 && st.st_dev == u->dev &&
         st.st_ino == u->ino)
-        (void)unlink(u->addr.sun_path); /* a leftover is taken over at the next start */
+        (void)unlink(u->addr.sun_path); /* If this fails, the next start removes the socket. */
     dc_close_at(&u->fd);
     dc_close_at(&u->stop_fd);
-    dc_close_at(&u->lock_fd); /* last: until here the path is ours */
+    dc_close_at(&u->lock_fd); /* Unlock last, after the socket is gone. */
     free(u);
 }

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/wire.c - protobuf's bytes, read one field at a time. */
+/* rpc/wire.c - reads and validates the protobuf wire format. */
 #include "rpc/wire.h"
 
-#define DEPTH_MAX 16 /* our deepest message has 6 levels */
+#define DEPTH_MAX 16 /* Our deepest message has 6 levels. */
 
-/* At most max bytes long, as protobuf-c reads it; anything longer would be read differently. */
+/*
+ * Reads a varint of at most `max` bytes. The limits match protobuf-c, so that both parse the
+ * input identically.
+ */
 static bool read_varint(struct dc_wire *w, unsigned max, uint64_t *ret)
 {
     uint64_t value = 0;
@@ -88,7 +91,10 @@ bool dc_wire_begins(struct dc_wire *w, uint32_t number, size_t *ret_len)
     return true;
 }
 
-/* Bytes of the character at p, or 0 when it is none. Unicode 15, table 3-7. */
+/*
+ * Returns the length of the UTF-8 character at `p`, or 0 if it is invalid or NUL. See Unicode
+ * 15, table 3-7.
+ */
 static size_t utf8_char(const uint8_t *p, size_t left)
 {
     uint8_t lo = 0x80, hi = 0xbf;
@@ -104,11 +110,11 @@ static size_t utf8_char(const uint8_t *p, size_t left)
     if (p[0] == 0xe0)
         lo = 0xa0;
     else if (p[0] == 0xed)
-        hi = 0x9f; /* surrogates */
+        hi = 0x9f; /* Exclude surrogates. */
     else if (p[0] == 0xf0)
         lo = 0x90;
     else if (p[0] == 0xf4)
-        hi = 0x8f; /* above U+10FFFF */
+        hi = 0x8f; /* Exclude values above U+10FFFF. */
     if (p[1] < lo || p[1] > hi)
         return 0;
     for (size_t i = 2; i < n; i++)
@@ -139,7 +145,7 @@ static int check_field(const ProtobufCMessageDescriptor *desc, const struct dc_w
         protobuf_c_message_descriptor_get_field(desc, f->number);
 
     if (!fd || f->type != DC_WIRE_BYTES)
-        return 0; /* unknown: skipped by protobuf-c; wrong type: refused by it */
+        return 0; /* protobuf-c skips unknown fields and rejects wrong types. */
     if (fd->type == PROTOBUF_C_TYPE_STRING && !dc_wire_is_text(f->data, f->len))
         return dc_fail(err, DC_BAD_INPUT, 0, "%s.%s is not UTF-8 text without NUL", desc->name,
                        fd->name);

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * rpc/wire.h - protobuf's bytes, read one field at a time.
+ * rpc/wire.h - reads the protobuf wire format one field at a time.
  *
- * protobuf-c accepts strings with a NUL or bad UTF-8 in them and messages nested without limit.
- * This reader looks at foreign bytes first, so that it never gets to see such.
+ * protobuf-c accepts strings with NUL or invalid UTF-8, and unlimited nesting. Untrusted input
+ * is therefore validated with this reader first.
  *
- * Source: protobuf "Encoding" (wire types 0, 1, 2, 5; groups are refused).
+ * See "Encoding" in the protobuf documentation. Wire types 0, 1, 2 and 5 are supported, and
+ * groups are rejected.
  */
 #pragma once
 #include <protobuf-c/protobuf-c.h>
@@ -29,8 +30,8 @@ struct dc_wire {
 struct dc_wire_field {
     uint32_t number;
     enum dc_wire_type type;
-    uint64_t value;      /* all but BYTES           */
-    const uint8_t *data; /* BYTES: inside the input */
+    uint64_t value;      /* For all types except DC_WIRE_BYTES. */
+    const uint8_t *data; /* For DC_WIRE_BYTES. Points into the input. */
     size_t len;
 };
 
@@ -38,17 +39,18 @@ enum dc_wire_next { DC_WIRE_FIELD, DC_WIRE_END, DC_WIRE_BAD };
 
 enum dc_wire_next dc_wire_next(struct dc_wire *w, struct dc_wire_field *ret);
 /*
- * Is the next field this one, of type BYTES? Then w is at its first byte and *ret_len is how many it
- * has, which may be more than there are. Else w is where it was.
+ * If the next field is the bytes field `number`, advances to its data and returns true.
+ * `*ret_len` is its declared length, which may exceed the input. Otherwise leaves `w`
+ * unchanged.
  */
 bool dc_wire_begins(struct dc_wire *w, uint32_t number, size_t *ret_len);
 
-/* Whether the bytes are UTF-8 (Unicode 15, table 3-7) without U+0000. */
+/* Returns true for valid UTF-8 (Unicode 15, table 3-7) without NUL. */
 bool dc_wire_is_text(const uint8_t *data, size_t len);
 
 /*
- * Check a whole message before it is unpacked: well-formed, nested at most 16 deep, strings are
- * text. DC_BAD_INPUT names the field.
+ * Validates a packed message: it must be well-formed, at most 16 levels deep, and have only
+ * UTF-8 strings without NUL. Fails with DC_BAD_INPUT.
  */
 int dc_wire_check(const ProtobufCMessageDescriptor *desc, const uint8_t *data, size_t len,
                   struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* rpc/workers.c - a bounded pool of threads with a bounded queue, made when needed. */
+/* rpc/workers.c - a bounded thread pool that grows on demand, with a bounded queue. */
 #include <stdlib.h>
 
 #include "decant/cleanup.h"
@@ -8,11 +8,12 @@
 #define THREADS_MAX 256
 
 struct dc_rpc_workers {
-    struct dc_monitor monitor; /* guards all below; nothing else is taken under it */
+    /* Protects all fields. No other lock is taken while it is held. */
+    struct dc_monitor monitor;
     struct dc_rpc_job *first, **last;
     unsigned n_queued, queue_max;
     unsigned n_running, n_threads, threads_max;
-    unsigned n_idle, n_woken; /* wait for work; and were woken, but do not run yet */
+    unsigned n_idle, n_woken; /* Waiting threads, and how many of them have been signalled. */
     bool stopping;
     pthread_t threads[THREADS_MAX];
 };
@@ -40,7 +41,7 @@ static void wait_for_work(struct dc_rpc_workers *w)
     w->n_idle++;
     dc_monitor_wait(&w->monitor);
     w->n_idle--;
-    w->n_woken -= w->n_woken > 0; /* some wake by themselves */
+    w->n_woken -= w->n_woken > 0; /* The wake-up may be spurious. */
 }
 
 static void *worker_main(void *arg)
@@ -70,7 +71,10 @@ static void *worker_main(void *arg)
     return NULL;
 }
 
-/* Room for one more: a thread that is free or can be made, or a place in the queue. */
+/*
+ * Returns true if the pool can accept another job. Starts a thread if one is needed and
+ * allowed.
+ */
 static bool workers_room(struct dc_rpc_workers *w)
 {
     unsigned have = w->n_queued + w->n_running;
@@ -84,8 +88,8 @@ static bool workers_room(struct dc_rpc_workers *w)
 }
 
 /*
- * Whether another thread has to be woken for what is queued. To wake one costs as much as a small call, and one that has
- * just finished its job may be faster: then the woken one is there for the next job.
+ * Returns true if another thread must be woken, and counts it. Waking costs as much as a small
+ * call, so threads that are already waking are used first.
  */
 static bool take_waking(struct dc_rpc_workers *w)
 {
@@ -109,7 +113,7 @@ bool dc_rpc_workers_submit(struct dc_rpc_workers *w, struct dc_rpc_job *job)
         wakes = take_waking(w);
     }
     dc_monitor_unlock(&w->monitor);
-    if (wakes) /* not under the lock, which is the first thing that it wants */
+    if (wakes) /* Signal after unlocking, or the woken thread would block on the lock. */
         dc_monitor_wake_one(&w->monitor);
     return room;
 }
