@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/authorities.c - the system's CAs as one text: the bundle, and what only the directories of hashed names have. */
+/*
+ * confine/authorities.c - collects the system's CA certificates, from the bundle and the hashed
+ * directories, into one PEM file.
+ */
 #include "confine/network.h"
 
 #include <curl/curl.h>
@@ -14,9 +17,9 @@
 #include "base/text/buf.h"
 #include "net/ca_bundle.h"
 
-#define PEM_MOST (16 * DC_MIB) /* Mozilla's list has 200 KiB */
+#define PEM_MOST (16 * DC_MIB) /* Mozilla's CA bundle is about 200 KiB. */
 
-/* openssl-rehash(1) */
+/* Matches the file names that openssl-rehash(1) creates. */
 #define HASHED_NAME "[0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f].[0-9]*"
 
 struct gathering {
@@ -24,7 +27,10 @@ struct gathering {
     int dir;
 };
 
-/* Most files of a directory are in the bundle too, and each certificate takes the child time to parse. */
+/*
+ * Appends a file unless `pem` already contains it. Most hashed files duplicate the bundle, and
+ * parsing each certificate slows the child down.
+ */
 static void add_file(struct dc_buf *pem, int dir, const char *name)
 {
     dc_autoclose int fd = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -50,7 +56,10 @@ static int add_if_hashed(void *arg, const char *name, struct dc_err *err)
     return 0;
 }
 
-/* Separated by colons. What cannot be read is left out, as by OpenSSL. */
+/*
+ * Adds the certificates from a colon-separated list of directories. Like OpenSSL, skips
+ * unreadable ones.
+ */
 static void add_directories(struct gathering *g, const char *paths)
 {
     dc_autofree char *copy = strdup(paths);

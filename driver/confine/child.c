@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * confine/child.c - the confined process: read the job, give up all rights, say READY, run the engine, say DONE.
+ * confine/child.c - the sandboxed child. It reads its job, drops its privileges, sends READY,
+ * runs the engine and sends DONE.
  *
- * One that shares a download takes further fills as orders, and stays until it is killed.
+ * A child that shares a download accepts more fills from its parent, and runs until it is
+ * killed.
  */
 #include <curl/curl.h>
 #include <errno.h>
@@ -38,7 +40,7 @@ struct child_job {
     struct confine_job job;
     unsigned number;
     struct dc_memory_account memory;
-    struct dc_fill *fill; /* NULL: none runs */
+    struct dc_fill *fill; /* NULL unless a fill is running. */
     char version[DC_SOURCE_VERSION_SIZE];
     bool cancelled;
 };
@@ -47,10 +49,10 @@ struct child {
     struct dc_loop *loop;
     struct dc_loop_timer alive;
     struct dc_loop_fd orders;
-    struct dc_fill_group *group; /* NULL: it has one job */
+    struct dc_fill_group *group; /* NULL if the child runs only one job. */
     struct child_job jobs[CONFINE_JOBS_MOST];
     const struct dc_task *const *tasks;
-    uint64_t looked_ms; /* when a task has last looked for orders */
+    uint64_t looked_ms; /* When the task last checked for commands from the parent. */
 };
 
 /* --- Jobs --- */
@@ -83,7 +85,10 @@ static void read_job(int fd, unsigned number, struct child_job *ret)
     ret->job.spec.source.fd = STDIN_FILENO;
 }
 
-/* Not exit(): the handlers of libraries would look for files. m: the rest of the report. */
+/*
+ * Completes `m` as a DONE message and sends it. Exits unless the child is shared, using _exit()
+ * because libraries' exit handlers would try to open files.
+ */
 static void end_job(struct child_job *j, struct confine_message *m, const struct dc_err *err)
 {
     m->type = CONFINE_DONE;
@@ -157,7 +162,7 @@ static int start_probe(struct child *c, struct child_job *j, struct dc_err *err)
     return 0;
 }
 
-/* --- Orders --- */
+/* --- Commands from the parent --- */
 
 static void take_login(struct child_job *j, const struct confine_login *order)
 {
@@ -169,7 +174,7 @@ static void take_login(struct child_job *j, const struct confine_login *order)
         fail_job(j, &err);
 }
 
-/* One may cross the end of its fill. */
+/* Handles one command from the parent. It may arrive after its fill has ended. */
 static void take_order(struct dc_loop_fd *w, uint32_t events)
 {
     struct child *c = dc_container_of(w, struct child, orders);
@@ -211,7 +216,10 @@ static void take_order_if_any(struct dc_loop_fd *w, uint32_t events)
         take_order(w, events);
 }
 
-/* A task may list a large tree without running the loop. */
+/*
+ * Also sends keepalives and polls for commands, because a task may list a large tree without
+ * running the event loop.
+ */
 static bool is_task_cancelled(void *arg)
 {
     struct child *c = arg;
@@ -234,7 +242,7 @@ static void run_task(struct child *c)
     end_job(c->jobs, &(struct confine_message){0}, &err);
 }
 
-/* --- The start --- */
+/* --- Startup --- */
 
 static void tell_alive(struct dc_loop_timer *t)
 {
@@ -251,7 +259,11 @@ static int start_first_job(struct child *c, struct dc_err *err)
     dc_loop_timer_arm(c->loop, &c->alive, ALIVE_MS);
     if (j->job.kind == CONFINE_PROBE)
         return start_probe(c, j, err);
-    if (j->job.has_login) { /* that of the spec may have expired while the fill waited */
+    /*
+     * Get fresh credentials, because those in the spec may have expired while the fill was
+     * queued.
+     */
+    if (j->job.has_login) {
         j->job.spec.source.login = dc_temporary_login_new();
         if (!j->job.spec.source.login)
             return dc_fail(err, DC_NO_MEMORY, 0, "login");
@@ -269,12 +281,14 @@ static int start_first_job(struct child *c, struct dc_err *err)
 static void prepare_tls(void)
 {
     dc_keep_openssl();
-    (void)curl_global_init(CURL_GLOBAL_DEFAULT); /* who needs it tries again, and says why */
+    /* On failure, the code that needs libcurl retries and reports the error. */
+    (void)curl_global_init(CURL_GLOBAL_DEFAULT);
 }
 
 /*
- * What libraries read from files when they are first used: the time zone, character sets, and OpenSSL's settings and providers. Later
- * they would find none, or those of the volume.
+ * Makes libraries load their files before the sandbox is entered: the time zone, character
+ * sets, and OpenSSL's configuration and providers. Afterwards they would find nothing, or
+ * untrusted files in the volume.
  */
 static void prepare_libraries(const struct confine_job *job)
 {
@@ -282,23 +296,26 @@ static void prepare_libraries(const struct confine_job *job)
     (void)setenv("TZ", "UTC0", 0);
     tzset();
     if (confine_job_opens_files(job))
-        (void)iconv_open("UTF-8", "ASCII"); /* kept */
+        (void)iconv_open("UTF-8", "ASCII"); /* Deliberately never closed. */
     if (job->kind != CONFINE_READ_TREE)
         prepare_tls();
 }
 
-/* -1: the order has come without one. */
+/* Waits for the next command and returns its file descriptor, or -1 if it has none. */
 static int await_descriptor(void)
 {
     struct confine_order order;
     int fd;
 
     if (confine_receive(CONFINE_FD_ORDERS, &order, sizeof order, &fd) <= 0)
-        _exit(EXIT_SUCCESS); /* the parent is gone */
+        _exit(EXIT_SUCCESS); /* The parent has exited. */
     return fd;
 }
 
-/* Of a spare. It is left with what it would have had, had it been started for that job. */
+/*
+ * Waits for a job in a pre-started child, then adjusts the descriptors and environment to match
+ * a child started for that job.
+ */
 static void await_job(struct child_job *ret)
 {
     (void)prctl(PR_SET_NAME, "decant-spare", 0L, 0L, 0L);
@@ -315,7 +332,7 @@ static void await_job(struct child_job *ret)
         _exit(EXIT_FAILURE);
 }
 
-/* From here on the target is ".". */
+/* Changes into the job's directory, if it has one, and sets the target path to ".". */
 static int enter_target(struct confine_job *job, struct dc_err *err)
 {
     struct tree target;
@@ -353,7 +370,7 @@ static _Noreturn void run_child(bool is_spare, const struct dc_task *const *task
     dc_broker_set(&confine_broker);
 
     const bool can_work = dc_loop_new(&c.loop, &err) == 0 && enter_target(job, &err) == 0;
-    /* Else nothing is read, so nothing is missing. */
+    /* If setup failed, no input will be read, so the sandbox is not needed. */
     const unsigned missing = can_work ? confine_seal(job) : 0;
     confine_tell_parent(&(struct confine_message){.type = CONFINE_READY, .number = missing});
     if (confine_job_reads_files(job))

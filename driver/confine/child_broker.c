@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * confine/child_broker.c - the child's end of base/system/broker.h: each call is a request to
- * the parent.
+ * confine/child_broker.c - the child's side of base/system/broker.h. Each call becomes a
+ * request to the parent.
  *
- * libcurl resolves names and connects by itself, and has no callback that replaces either. So the programs replace
- * getaddrinfo() and connect() of the C library; outside a confined process both go on to the library's.
+ * libcurl has no callbacks that replace name resolution or connecting, so this file overrides
+ * getaddrinfo() and connect(). Outside the sandbox, both forward to the C library.
  */
 #include "confine/child_broker.h"
 
@@ -24,7 +24,7 @@
 #include "location/specs.h"
 #include "source/source.h"
 
-/* --- Messages. Without a parent there is nothing left to do. --- */
+/* --- Messages. The child exits if its parent is gone. --- */
 
 void confine_tell_parent(const struct confine_message *m)
 {
@@ -89,7 +89,7 @@ char *confine_read_memory_file(int fd, size_t *ret_len)
                                                                         : NULL;
 }
 
-/* --- Which fill asks --- */
+/* --- Matching requests to fills --- */
 
 static pthread_mutex_t specs_lock = PTHREAD_MUTEX_INITIALIZER;
 static const struct dc_fill_spec *specs[CONFINE_JOBS_MOST + 1];
@@ -101,7 +101,7 @@ void confine_broker_set_fill(unsigned job, const struct dc_fill_spec *spec)
     pthread_mutex_unlock(&specs_lock);
 }
 
-/* Of the fill with this target or journal. */
+/* Creates a message for the fill whose target or journal is `path`. */
 static struct confine_message begin_message(enum confine_type type, const char *path)
 {
     struct confine_message m = {.type = type};
@@ -132,7 +132,8 @@ static int check_sibling(const char *name, struct dc_err *err)
 {
     struct confine_message m = {.type = CONFINE_CHECK_SIBLING};
 
-    (void)put_text(m.text, sizeof m.text, name); /* cut, it is still too long for a file */
+    /* A truncated name is still too long to match any file. */
+    (void)put_text(m.text, sizeof m.text, name);
     return ask_to_do(&m, err);
 }
 
@@ -179,7 +180,7 @@ static int sync_target_name(const char *path, struct dc_err *err)
     return ask_to_do(&m, err);
 }
 
-/* *ret is from malloc; NULL: there is none. */
+/* Requests a string, which the caller frees. `*ret` is NULL if the parent returns none. */
 static int ask_for_text(const struct confine_message *m, char **ret, struct dc_err *err)
 {
     struct confine_answer answer;
@@ -239,7 +240,7 @@ static bool is_machine(bool gateway, int family, const uint8_t *address)
     return answer.yes;
 }
 
-/* A child has one source, so of_curl is the same each time. */
+/* The result can be cached, because a child has one source and so `of_curl` never changes. */
 static const char *get_authorities(bool of_curl)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -314,7 +315,7 @@ static ssize_t fetch_attribute(const char *entry, const char *name, char ret[XAT
     return answer.sys == 0 ? (ssize_t)answer.pulled.len : -1;
 }
 
-/* A push reads its tree in two threads, and there is one window. */
+/* Serialises use of the shared buffer, because a push reads its tree from two threads. */
 static ssize_t get_attribute(const char *entry, const char *name, char ret[XATTR_SIZE_MAX])
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -325,12 +326,12 @@ static ssize_t get_attribute(const char *entry, const char *name, char ret[XATTR
     return len;
 }
 
-/* --- A source that the parent pulls from: inlet.c. A job has one. --- */
+/* --- Proxy for the parent's push source (see inlet.c), one per child --- */
 
 static struct {
     struct dc_source src;
     const struct confine_window *window;
-    struct dc_waker waker; /* its wake is NULL while it is not open */
+    struct dc_waker waker; /* `waker.wake` is NULL while the source is closed. */
 } inlet;
 
 static enum dc_pull pull_inlet(struct dc_stage *st, struct dc_span *span, struct dc_err *err)
@@ -343,7 +344,7 @@ static enum dc_pull pull_inlet(struct dc_stage *st, struct dc_span *span, struct
     (void)confine_ask_parent(&m, &answer);
     if (take_error(&answer, err) != 0)
         return DC_PULL_FAIL;
-    if (p->known) { /* the rest of info is the pipeline's */
+    if (p->known) { /* The pipeline fills in the other fields of `info`. */
         inlet.src.known = true;
         inlet.src.info.served_bytes = p->info.served_bytes;
         inlet.src.info.seekable = p->info.seekable;
@@ -415,12 +416,18 @@ const struct dc_broker confine_broker = {
     .get_authorities = get_authorities,
 };
 
-/* --- In place of the C library's --- */
+/* --- Overrides of C library functions --- */
 
-/* Seen by the libraries as well. Parameters are called as in glibc's headers. */
+/*
+ * Exports an override to shared libraries. The overrides' parameter names match glibc's
+ * headers.
+ */
 #define OURS __attribute__((visibility("default")))
 
-/* As glibc's freeaddrinfo() expects it: each entry is one block from malloc, with its address. */
+/*
+ * Builds a list that glibc's freeaddrinfo() can free: each entry and its address are one
+ * allocation.
+ */
 static int list_addresses(const struct confine_resolved *found, struct addrinfo **ret)
 {
     struct addrinfo *list = NULL;
@@ -446,7 +453,10 @@ static int list_addresses(const struct confine_resolved *found, struct addrinfo 
     return 0;
 }
 
-/* Of both families, whichever is asked for: libcurl has found that it can make no socket for IPv6. */
+/*
+ * Always resolves both IPv4 and IPv6. libcurl would request only IPv4, because the sandbox
+ * makes its test for IPv6 fail.
+ */
 static int resolve_by_parent(const char *host, const char *port, int flags,
                              struct addrinfo **ret)
 {
@@ -478,7 +488,9 @@ OURS int getaddrinfo(const char *__name, const char *__service, const struct add
     return next(__name, __service, __req, __pai);
 }
 
-/* Each socket of a confined process is from the parent, which has begun to connect it. */
+/*
+ * In the sandbox, every socket comes from the parent, which has already started to connect it.
+ */
 OURS int connect(int __fd, __CONST_SOCKADDR_ARG __addr, socklen_t __len)
 {
     if (dc_broker()) {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/child_task.c - fetch the input -> run, with questions -> send the output. */
+/*
+ * confine/child_task.c - fetches a task's input from the parent, runs it and sends back its
+ * output.
+ */
 #include "confine/child_task.h"
 
 #include <assert.h>

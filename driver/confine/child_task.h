@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/child_task.h - a child that runs one task of confine/task.h. */
+/* confine/child_task.h - runs a task (see confine/task.h) in the sandboxed child. */
 #pragma once
 #include "confine/job.h"
 #include "confine/task.h"
 #include "decant/err.h"
 
-/* tasks: NULL, or NULL-terminated. call: its loop, stopped() and arg are set. */
+/*
+ * Runs the task that `job` specifies. `tasks` is NULL or a NULL-terminated list. The caller
+ * sets `loop`, `stopped` and `arg` in `call`.
+ */
 int confine_run_task(const struct dc_task *const *tasks, const struct confine_job *job,
                      struct dc_task_call call, struct dc_err *err);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/child_tree.c - take a call -> run it, with requests to the parent -> send its result. */
+/*
+ * confine/child_tree.c - runs the parent's tree reader calls in the sandbox and returns their
+ * results.
+ */
 #include "confine/child_tree.h"
 
 #include <stdlib.h>
@@ -13,10 +16,10 @@
 struct tree_server {
     struct dc_tree_reader *reader;
     struct confine_window *window;
-    size_t held; /* bytes of output in the window */
+    size_t held; /* Bytes of pending output in the shared buffer. */
 };
 
-/* A parent that wants no more kills it. */
+/* Hands the buffered output to the parent, which kills the child if it wants no more. */
 static void flush_output(struct tree_server *s)
 {
     const struct confine_message m = {.type = CONFINE_OUTPUT, .number = (uint32_t)s->held};
@@ -40,7 +43,7 @@ static bool put_output(void *arg, const void *data, size_t len)
     return true;
 }
 
-/* The parent kills it instead. */
+/* Always false: the parent cancels by killing the child. */
 static bool is_stopped(void *arg, struct dc_err *err)
 {
     (void)arg, (void)err;
@@ -61,7 +64,7 @@ static int send_cuts(struct tree_server *s, size_t max_blocks, struct confine_re
     return 0;
 }
 
-/* err says how it has ended. */
+/* Runs one call and stores any error in `err`. */
 static void run_call(struct tree_server *s, const struct confine_call *call,
                      struct confine_result *ret, struct dc_err *err)
 {

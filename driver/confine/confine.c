@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/confine.c - where a job runs: in a child, or in this process. */
+/* confine/confine.c - decides whether a job runs in a sandboxed child or in this process. */
 #include "confine/confine.h"
 
 #include <libgen.h>
@@ -14,7 +14,7 @@
 #include "net/loop.h"
 #include "source/source.h"
 
-/* --- In this process --- */
+/* --- Running without a sandbox --- */
 
 static void on_own_progress(void *arg, const struct dc_fill_progress *progress)
 {
@@ -46,7 +46,8 @@ static int start_here(struct dc_confined *c, const struct confine_job *job, stru
     const struct dc_fill_events filling = {on_own_progress, on_own_fill, c};
     const struct dc_probe_events probing = {on_own_probe, c};
 
-    if (job->kind == CONFINE_CHECK || job->kind == CONFINE_TASK) /* their callers see to it */
+    /* The caller handles these kinds itself. */
+    if (job->kind == CONFINE_CHECK || job->kind == CONFINE_TASK)
         return 0;
     if (job->kind == CONFINE_FILL)
         return dc_fill_start(c->loop, &job->spec, &filling, &c->own_fill, err);
@@ -57,9 +58,12 @@ static int start_here(struct dc_confined *c, const struct confine_job *job, stru
     return 0;
 }
 
-/* --- The start --- */
+/* --- Starting a job --- */
 
-/* Of the file system where path is, or will be made. */
+/*
+ * Returns the traits of the file system that contains `path`, or its parent if `path` does not
+ * exist.
+ */
 static unsigned find_traits(const char *path)
 {
     dc_autofree char *copy = path ? strdup(path) : NULL;
@@ -71,8 +75,9 @@ static unsigned find_traits(const char *path)
 }
 
 /*
- * An open descriptor does not carry its permissions everywhere: FUSE refuses fstat(2) and
- * ftruncate(2) to other users, and an NFS server judges fallocate(2) by its caller.
+ * Decides whether the child must keep its user ID. An open descriptor is not always enough:
+ * FUSE denies fstat(2) and ftruncate(2) to other users, and NFS checks the caller of
+ * fallocate(2).
  */
 static void choose_user(struct confine_job *job)
 {
@@ -89,7 +94,9 @@ static void choose_user(struct confine_job *job)
     job->keeps_file_user = !(of_target & of_source & of_spill & DC_FS_LOCAL);
 }
 
-/* Zeros, and the bytes of a volume that go to a device or file as they are, meet no parser. */
+/*
+ * Returns true if the fill parses untrusted data. Blank disks and byte-for-byte clones do not.
+ */
 static bool has_parser(const struct dc_fill_spec *spec)
 {
     return spec->target == DC_TARGET_DIRECTORY ||
@@ -163,7 +170,7 @@ int dc_confined_probe_start(struct dc_loop *loop, const struct dc_confine_option
     return confine_start_job(&begun, options, &job, ret, err);
 }
 
-/* --- Orders --- */
+/* --- Controlling a running job --- */
 
 void dc_confined_limit(struct dc_confined *c, uint64_t bytes_per_s, unsigned connections)
 {
@@ -189,7 +196,7 @@ void dc_confined_cancel(struct dc_confined *c)
     }
 }
 
-/* --- A check --- */
+/* --- Checking sandbox support --- */
 
 struct check {
     struct dc_loop *loop;
@@ -220,7 +227,7 @@ int dc_confine_check(const struct dc_confine_options *options, unsigned *ret_mis
     const struct dc_confined begun = {
         .loop = check.loop, .probe_events = {on_checked, &check}, .missing = ret_missing};
     if (confine_start_job(&begun, options, &job, &c, err) == 0) {
-        if (!c->child) /* none can be started */
+        if (!c->child) /* This host cannot start a child. */
             free(c);
         else if (dc_loop_run(check.loop, err) != 0)
             confine_abandon(c);

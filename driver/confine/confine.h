@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * confine/confine.h - a fill or a probe in a child process that can reach its source and its target, and nothing else.
+ * confine/confine.h - runs a fill or probe in a sandboxed child process that can access only
+ * its source and target.
  *
- * The child is a program that is started anew, this one or decant-confined, or a copy of one
- * that has read nothing yet. It reads its job, gives up its privileges, and runs the engine.
- * The parent opens files and connections for it, and believes nothing that it says.
+ * The child is a new instance of this program or of decant-confined, or a fork made before any
+ * secret was read. It reads its job, drops its privileges and runs the engine. The parent opens
+ * files and connections for it, and treats all its messages as untrusted.
  *
- *   job.c  messages.c        what goes between the two
- *   syscalls.c  directory.c  seal.c           what the child gives up
- *   child.c  child_broker.c  its main(), and its end of base/system/broker.h
- *   authorities.c  network.c  inlet.c  requests.c      the parent's end: what the child may have
- *   process.c                starts it, logs its output, reaps it
- *   spare.c                  one that waits for its job
- *   supervisor.c             its jobs from their start to done()
- *   child_tree.c  tree.c     both ends of a child that reads the files of a volume
- *     child_task.c task.c    both ends of other work with a server, such as a push
- *   confine.c                whether a job gets a child
+ *   job.c, messages.c                 the protocol between parent and child
+ *   syscalls.c, directory.c, seal.c   the restrictions on the child
+ *   child.c, child_broker.c           the child's main function and its requests
+ *   requests.c, network.c             how the parent checks and serves requests
+ *   authorities.c, inlet.c            CA certificates and uploaded data for the child
+ *   process.c                         starting, logging and reaping the child
+ *   spare.c                           a child that is started in advance
+ *   supervisor.c                      the life cycle of a child's jobs
+ *   child_tree.c, tree.c              reading a volume's files in a child
+ *   child_task.c, task.c              other work with a server, such as a push
+ *   confine.c                         deciding whether a job needs a child
  */
 #pragma once
 #include <stdbool.h>
@@ -25,21 +27,23 @@
 #include "fill/probe.h"
 
 enum dc_confinement {
-    DC_CONFINEMENT_AUTO,     /* with the parts that this machine has */
-    DC_CONFINEMENT_REQUIRED, /* with all parts, or DC_INTERNAL before anything is read          */
-    DC_CONFINEMENT_OFF, /* in this process                                                */
+    DC_CONFINEMENT_AUTO, /* Use the sandbox features that this host supports. */
+    /* Use all features, or fail with DC_INTERNAL before reading any input. */
+    DC_CONFINEMENT_REQUIRED,
+    DC_CONFINEMENT_OFF, /* Run in this process. */
 };
 #define DC_CONFINEMENT_WORDS "auto|required|off"
 
-/* What a kernel or a container runtime may lack. */
-#define DC_CONFINE_PARTS(X)                                                          \
-    X(PROCESS, "process")           /* a process of its own                  */      \
-    X(USER, "user")                 /* not root                              */      \
-    X(CAPABILITIES, "capabilities") /* none but for files, and no way to gain any */ \
-    X(LIMITS, "limits")             /* of memory and descriptors             */      \
-    X(LANDLOCK, "landlock")                                                          \
-    X(SECCOMP, "seccomp")                                                            \
-    X(DIRECTORY, "directory") /* a target that is a directory is its root */
+/* Sandbox features, any of which a kernel or container runtime may lack. */
+/* chroot into the target directory. */
+#define DC_CONFINE_PARTS(X)                                             \
+    X(PROCESS, "process")           /* A separate process. */           \
+    X(USER, "user")                 /* A non-root user. */              \
+    X(CAPABILITIES, "capabilities") /* Only those needed for files. */  \
+    X(LIMITS, "limits")             /* Memory and descriptor limits. */ \
+    X(LANDLOCK, "landlock")                                             \
+    X(SECCOMP, "seccomp")                                               \
+    X(DIRECTORY, "directory")
 
 enum dc_confine_part {
 #define DC_CONFINE_PART_(name, word) DC_CONFINE_##name,
@@ -48,62 +52,78 @@ enum dc_confine_part {
         DC_CONFINE_PARTS_N
 };
 
-/* The words of the parts N that have bit N, with commas between them. Answers ret. */
+/*
+ * Writes the comma-separated names of the features in bit mask `parts` to `ret`, and returns
+ * `ret`.
+ */
 #define DC_CONFINE_PARTS_TEXT 80
 const char *dc_confine_name_parts(unsigned parts, char ret[DC_CONFINE_PARTS_TEXT]);
 
 /*
- * Fills of one source that name the same group share a child, and in it their download. That child reaches all their targets, so a
- * group is for one tenant. It begins as zeros, is used on one loop, and outlives its fills.
+ * Fills with the same source and group share a child process and its download. The child can
+ * access all their targets, so use one group per tenant. A group starts zeroed, belongs to one
+ * loop and must outlive its fills.
  */
 struct dc_confined_group {
-    struct confine_supervisor *child; /* that further fills go to; NULL: none */
+    struct confine_supervisor *child; /* The child that new fills join, or NULL. */
 };
 
 /*
- * Keeps one child started ahead, from the first job on, so that the next job need not wait for that. For any number of loops, which it
- * outlives; none of their threads may end while another has a job. program: as in the options, borrowed. NULL: no memory.
+ * Creates a spare: after the first job, one child is always started in advance to reduce
+ * latency. Several loops may share it. It must outlive them, and none of their threads may exit
+ * while another has a job.
+ *
+ * `program` is borrowed, and is as in struct dc_confine_options. Returns NULL if out of memory.
  */
 struct dc_confined_spare *dc_confined_spare_new(const char *program);
 void dc_confined_spare_free(struct dc_confined_spare *spare);
 
 struct dc_confine_options {
     enum dc_confinement mode;
-    const char *
-        program; /* the child's, which calls dc_confined_main() and is of this version; NULL: this one */
-    struct dc_confined_group *group; /* NULL: none */
-    struct dc_confined_spare *spare; /* NULL: none */
+    /*
+     * Executable for the child, or NULL for this program. It must have the same version and
+     * call dc_confined_main().
+     */
+    const char *program;
+    struct dc_confined_group *group; /* May be NULL. */
+    struct dc_confined_spare *spare; /* May be NULL. */
 };
 
-/* A fill or a probe. It belongs to its loop's thread, which has to outlive it: the child dies with that thread. */
+/*
+ * A running fill or probe. It belongs to its loop's thread, which must outlive it, because the
+ * child is killed when that thread exits.
+ */
 struct dc_confined;
 
 /*
- * As dc_fill_start(); but a wrong spec may also come through done(). That is called when the child cannot reach the target any more.
- * One that crashes, hangs or says what it must not is DC_INTERNAL. options is borrowed until it returns.
+ * Like dc_fill_start(), but an invalid spec may also be reported through done(). done() is
+ * called only after the child has lost access to the target. A crash, hang or protocol
+ * violation yields DC_INTERNAL. `options` is used only during this call.
  */
 int dc_confined_fill_start(struct dc_loop *loop, const struct dc_confine_options *options,
                            const struct dc_fill_spec *spec, const struct dc_fill_events *events,
                            struct dc_confined **ret, struct dc_err *err);
-/* As dc_probe_start(). ret_version: NULL, or as of dc_probe_ask_version(). */
+/* Like dc_probe_start(). `ret_version` is NULL, or a buffer as for dc_probe_ask_version(). */
 int dc_confined_probe_start(struct dc_loop *loop, const struct dc_confine_options *options,
                             const struct dc_source_spec *spec,
                             const struct dc_probe_events *events, char *ret_version,
                             struct dc_confined **ret, struct dc_err *err);
-/* As dc_fill_limit(). */
+/* Changes the bandwidth and connection limits of a running fill. See dc_fill_limit(). */
 void dc_confined_limit(struct dc_confined *c, uint64_t bytes_per_s, unsigned connections);
-/* As dc_fill_cancel(), or as dc_probe_cancel(). */
+/* Cancels the job, with the semantics of dc_fill_cancel() or dc_probe_cancel(). */
 void dc_confined_cancel(struct dc_confined *c);
 
 /*
- * Opens readers that work in a child each, which can read that directory and nothing else. One whose child crashes, hangs or says what
- * it must not fails from then on, with DC_INTERNAL. options is borrowed.
+ * Returns an opener that runs each tree reader in a child that can read only its directory.
+ * After a crash, hang or protocol violation, the reader always fails with DC_INTERNAL.
+ * `options` must outlive the opener.
  */
 struct dc_tree_opener dc_confined_trees(const struct dc_confine_options *options);
 
 /*
- * Start a child, and wait for it. *ret_missing has bit N for each part N that it lacks; DC_INTERNAL if the mode forbids that. The lack
- * of DIRECTORY fails only the fills that need it.
+ * Starts a test child and sets `*ret_missing` to the bit mask of unavailable features. Fails
+ * with DC_INTERNAL if the mode requires one of them. A missing DIRECTORY feature fails only the
+ * fills that need it.
  */
 int dc_confine_check(const struct dc_confine_options *options, unsigned *ret_missing,
                      struct dc_err *err);
@@ -111,12 +131,14 @@ int dc_confine_check(const struct dc_confine_options *options, unsigned *ret_mis
 struct dc_task;
 
 /*
- * child.c, which a program that confines has to link. First in main(): in a child it does the
- * job and never returns. tasks: of confine/task.h, NULL-terminated; NULL: none.
+ * Call this first in main(). In a child process, it runs the job and never returns. `tasks` is
+ * NULL or a NULL-terminated list (see confine/task.h). The program must link child.c.
  */
 void dc_confined_main(int argc, char **argv, const struct dc_task *const *tasks);
 /*
- * child.c too. A spare for the one job of a command: a copy of this process, which need not load the libraries again. It erases argv, which
- * is that of main(), and the environment, and has all other memory: so call it before a secret is read or a thread is started. NULL: no memory.
+ * Forks a child in advance for a command's only job, which avoids loading the libraries again.
+ * The child erases main()'s `argv` and most of the environment, but inherits all other memory.
+ * Call this before reading secrets or starting threads. Returns NULL if out of memory. The
+ * program must link child.c.
  */
 struct dc_confined_spare *dc_confined_spare_fork(char **argv);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * confine/directory.c - the target becomes the root directory.
+ * confine/directory.c - restricts the child to its target directory with chroot(2).
  *
- * Landlock is not enough for a child that makes files: it covers neither owners, nor modes, times and attributes.
+ * Landlock is not enough for a child that creates files, because it does not cover changes to
+ * owners, modes, times or extended attributes.
  */
 #include "confine/seal.h"
 
@@ -26,8 +27,9 @@ uint64_t confine_get_capabilities(void)
 }
 
 /*
- * A user without capabilities gets the one for chroot(2) in a user namespace. No IDs are mapped there: files are made and
- * checked as outside, but cannot be given to anybody, and all seem to be nobody's.
+ * Calls chroot(2), from a new user namespace if the user has no capabilities. That namespace
+ * maps no IDs: file access works as before, but owners cannot be changed and all appear as
+ * "nobody".
  */
 static bool change_root(bool needs_owners)
 {
@@ -37,7 +39,10 @@ static bool change_root(bool needs_owners)
            unshare(CLONE_NEWUSER) == 0 && chroot(".") == 0;
 }
 
-/* Go to a copy of the mount, which no other process sees, and in which no device can be opened. Linux 5.12. */
+/*
+ * Changes into a private nodev copy of the mount, which needs Linux 5.12. Returns true if
+ * device nodes cannot be opened.
+ */
 static bool forbid_devices(bool only_reads)
 {
     struct mount_attr attr = {.attr_set =
@@ -53,7 +58,7 @@ static bool forbid_devices(bool only_reads)
                 sizeof attr) != 0 ||
         fchdir(copy) != 0)
         return statvfs(".", &fs) == 0 && (fs.f_flag & ST_NODEV);
-    (void)dc_steal_fd(&copy); /* closing it would unmount what is mounted below */
+    (void)dc_steal_fd(&copy); /* Keep it open: closing it would detach the submounts. */
     return true;
 }
 
@@ -63,7 +68,7 @@ bool confine_root_directory(const struct confine_job *job)
         return chdir("/") == 0 && change_root(false);
 
     const bool only_reads = confine_job_reads_files(job);
-    /* A volume that is read may have devices already, which root can open. */
+    /* A source volume may already contain device nodes, which root could open. */
     const bool has_devices =
         only_reads ? geteuid() == 0
                    : job->spec.device_nodes && (confine_get_capabilities() & 1u << CAP_MKNOD);

@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * confine/inlet.c - an upload, or a volume on another node, for a child.
+ * confine/inlet.c - passes an upload, or a volume on another node, to the child.
  *
- * Nothing is read ahead: the sender is told which byte is wanted only when the child's engine waits for it.
+ * There is no read-ahead: the sender is asked for an offset only when the child's engine needs
+ * it.
  */
 #include "confine/inlet.h"
 
 #include "base/num.h"
 
-/* Once for each pull that has had to wait, so the socket of a child that takes its orders is never full. */
+/*
+ * Runs once per read that had to wait, so the socket cannot fill up while the child is
+ * responsive.
+ */
 static void wake_child(void *arg)
 {
     const struct confine_inlet *in = arg;
@@ -53,7 +57,10 @@ void confine_inlet_pull(struct confine_inlet *in, uint64_t most, struct confine_
     ret->info = in->source->info;
     if (ret->got != DC_PULL_FAIL)
         return;
-    /* The child ends with what it is told, and some kinds are not believed of it. */
+    /*
+     * The child will report this error back, so map kinds that the parent would reject from a
+     * child.
+     */
     *err = in->failed;
     if (!confine_is_engine_kind(err->kind) || err->kind == DC_CANCELLED)
         err->kind = DC_REMOTE;

@@ -1,23 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/inlet.h - the parent's end of a source that others put into: it pulls and seeks when the child does. */
+/* confine/inlet.h - reads and seeks a push source in the parent, on behalf of the child. */
 #pragma once
 #include "confine/messages.h"
 #include "source/source.h"
 
-/* Begins as zeros. */
+/* Zero-initialise before use. */
 struct confine_inlet {
-    struct dc_source *source; /* NULL: the job has none */
-    int orders;               /* borrowed */
-    struct dc_err failed;     /* what a pull has failed with */
+    struct dc_source *source; /* NULL if the job has no push source. */
+    int orders;               /* The child's command socket. Borrowed. */
+    struct dc_err failed;     /* The error of a failed read. */
 };
 
-/* orders: the socket on which the child is woken. The struct stays put. */
+/*
+ * Opens the push source. Wake-ups are sent to the child on `orders`. `in` must not move
+ * afterwards.
+ */
 int confine_inlet_open(struct confine_inlet *in, struct dc_loop *loop,
                        const struct dc_source_spec *spec, int orders, struct dc_err *err);
 void confine_inlet_close(struct confine_inlet *in);
 
-/* Whether it may be pulled from, or sought in. */
+/* Returns true if the source is open and has not failed. */
 bool confine_inlet_is_usable(const struct confine_inlet *in);
-/* most: bytes, > 0. They go to the window. */
+/* Reads at most `most` bytes into the shared buffer. `most` must be positive. */
 void confine_inlet_pull(struct confine_inlet *in, uint64_t most, struct confine_window *window,
                         struct confine_pulled *ret, struct dc_err *err);

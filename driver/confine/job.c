@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/job.c - the struct with an empty spec, and then the members of the spec. */
+/*
+ * confine/job.c - serialises a job as the struct with a zeroed spec, followed by the spec's
+ * fields.
+ */
 #include "confine/job.h"
 
 #include <stddef.h>

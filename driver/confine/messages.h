@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/messages.h - what parent and child say to each other: structs of one size, one a packet. */
+/*
+ * confine/messages.h - the protocol between parent and child: one fixed-size struct per packet.
+ */
 #pragma once
 #include <liburing.h>
 #include <limits.h>
@@ -13,63 +15,86 @@
 #include "net/temporary_login.h"
 #include "sink/target.h"
 
-/* The child's only argument. With the second one it is a spare: its job comes with the first order, and a stream with the second. */
+/*
+ * The child's only argument. A spare (pre-started) child gets its job with the first command,
+ * and any input stream with the second.
+ */
 #define CONFINE_ARGUMENT       "--confined-child"
 #define CONFINE_ARGUMENT_SPARE "--confined-spare"
 
-/* Set and not empty: a system call that the filter refuses unexpectedly ends the child. */
+/*
+ * If this environment variable is non-empty, an unexpected seccomp denial terminates the child.
+ */
 #define CONFINE_STRICT_VARIABLE "DECANT_STRICT_FILTER"
 
-/* Fills of one child, from its start to its end. They are numbered from 1. */
+/* Maximum number of fills over a child's lifetime. They are numbered from 1. */
 #define CONFINE_JOBS_MOST 64
 
-/* Its descriptors. 0 is a source that is a stream; 1 and 2 are a pipe to the parent's log. */
+/*
+ * The child's file descriptors. 0 is the source if that is a stream. 1 and 2 are a pipe to the
+ * parent's log.
+ */
 enum {
-    CONFINE_FD_REQUESTS = 3, /* struct confine_message out, struct confine_answer in */
-    CONFINE_FD_ORDERS,       /* struct confine_order in                              */
-    CONFINE_FD_RING,         /* inherited, because Linux sends no ring through a socket */
+    CONFINE_FD_REQUESTS = 3, /* Sends struct confine_message, receives struct confine_answer. */
+    CONFINE_FD_ORDERS,       /* Receives struct confine_order. */
+    CONFINE_FD_RING, /* The io_uring. Inherited, because Linux cannot pass one over a socket. */
     CONFINE_FD_JOB,
     CONFINE_FDS,
 };
 
 enum confine_type {
-    /* Not answered. */
-    CONFINE_READY, /* the first; number: the parts that are missing */
+    /* Notifications, which get no response. */
+    CONFINE_READY, /* Always first. `number` is the mask of missing sandbox features. */
     CONFINE_ALIVE,
     CONFINE_PROGRESS,
-    CONFINE_DONE,         /* the last of its job */
-    CONFINE_JOURNAL_PART, /* text: what the next WRITE_JOURNAL writes goes on so */
+    CONFINE_DONE,         /* The last message of a job. */
+    CONFINE_JOURNAL_PART, /* Appends `text` to the data for the next CONFINE_WRITE_JOURNAL. */
 
-    /* Answered: see base/system/broker.h. */
-    CONFINE_OPEN_SOURCE,   /* text */
-    CONFINE_CHECK_SIBLING, /* text */
+    /* Requests, which get a response. See base/system/broker.h. */
+    CONFINE_OPEN_SOURCE,   /* `text` is the path. */
+    CONFINE_CHECK_SIBLING, /* `text` is the name of a file next to the source. */
     CONFINE_OPEN_SPILL,
-    CONFINE_OPEN_TARGET, /* number: keep    */
-    CONFINE_OPEN_RING,   /* no descriptor comes: the target is put into CONFINE_FD_RING */
+    CONFINE_OPEN_TARGET, /* `number` is nonzero to keep the existing content. */
+    CONFINE_OPEN_RING,   /* Registers the target with CONFINE_FD_RING. Returns no descriptor. */
     CONFINE_SYNC_NAME,
     CONFINE_READ_JOURNAL,
     CONFINE_WRITE_JOURNAL,
     CONFINE_REMOVE_JOURNAL,
-    CONFINE_RESOLVE, /* name; number: AI_ADDRCONFIG or 0. A socket, which brings a struct confine_resolved */
-    CONFINE_CONNECT,      /* address         */
-    CONFINE_IS_MACHINE,   /* address; number: gateway */
-    CONFINE_AUTHORITIES,  /* number: of curl */
-    CONFINE_FIND_DISK,    /* a file in memory with its path */
-    CONFINE_OPEN_WINDOW,  /* a file in memory that is a struct confine_window */
-    CONFINE_PULL,         /* range: its len is the most that is wanted */
-    CONFINE_SEEK,         /* range */
-    CONFINE_COVER_MEMORY, /* range: its len is what the job wants to use in all */
-    CONFINE_SET_ATTRIBUTE, /* text: the entry; number: bytes of the value. Name and value are in the window */
+    /*
+     * Resolves `name`, with AI_ADDRCONFIG or 0 in `number`. Returns a socket that delivers a
+     * struct confine_resolved.
+     */
+    CONFINE_RESOLVE,
+    CONFINE_CONNECT, /* Returns a socket that is connecting to `address`. */
+    /* Asks whether `address` is local or, if `number` is nonzero, a gateway. */
+    CONFINE_IS_MACHINE,
+    /* Returns the CA certificates: libcurl's if `number` is nonzero, otherwise OpenSSL's. */
+    CONFINE_AUTHORITIES,
+    CONFINE_FIND_DISK,    /* Returns a memfd with the path of the disk in a mounted image. */
+    CONFINE_OPEN_WINDOW,  /* Returns a memfd to map as a struct confine_window. */
+    CONFINE_PULL,         /* Reads up to `range.len` bytes from the push source. */
+    CONFINE_SEEK,         /* Seeks the push source to `range`. */
+    CONFINE_COVER_MEMORY, /* Asks to use `range.len` bytes of memory in total. */
+    /*
+     * Sets an extended attribute on the path in `text`. The name and the `number` bytes of its
+     * value are in the shared buffer.
+     */
+    CONFINE_SET_ATTRIBUTE,
 
-    /* Of a child that reads a tree, beside READY and OPEN_WINDOW. */
-    CONFINE_GET_ATTRIBUTE, /* text: the entry. Name and value are in the window, and pulled.len has its bytes */
-    CONFINE_OUTPUT, /* number: bytes in the window. Answered once they are taken */
-    CONFINE_RESULT, /* result; not answered */
+    /* Sent by a tree reader, which also uses CONFINE_READY and CONFINE_OPEN_WINDOW. */
+    /*
+     * Reads an extended attribute of the path in `text`. The name and value pass through the
+     * shared buffer, and the response has the length in `pulled.len`.
+     */
+    CONFINE_GET_ATTRIBUTE,
+    /* The shared buffer holds `number` bytes. The parent responds after consuming them. */
+    CONFINE_OUTPUT,
+    CONFINE_RESULT, /* Ends a call with `result`. Gets no response. */
 
-    /* Of a task. */
-    CONFINE_OPEN_INPUT,  /* a file in memory */
-    CONFINE_QUESTION,    /* number: bytes of text */
-    CONFINE_TASK_OUTPUT, /* the same; not answered */
+    /* Sent by a task. */
+    CONFINE_OPEN_INPUT,  /* Returns a memfd with the task's input. */
+    CONFINE_QUESTION,    /* Passes `number` bytes of `text` to the caller's ask(). */
+    CONFINE_TASK_OUTPUT, /* Outputs `number` bytes of `text`. Gets no response. */
     CONFINE_TYPES,
 };
 
@@ -94,26 +119,30 @@ struct confine_name {
     char host[256], port[32];
 };
 
-/* Of PROGRESS and DONE. */
+/* Payload of CONFINE_PROGRESS and CONFINE_DONE. */
 struct confine_report {
-    struct dc_fill_progress progress; /* its engine is in `number` */
+    /* The `engine` pointer is sent as an index in the message's `number`. */
+    struct dc_fill_progress progress;
     struct dc_source_info info;
     char version[DC_SOURCE_VERSION_SIZE];
     struct confine_error error;
 };
 
-/* What a call of export/tree_reader.h has returned. Its bytes are in the window. */
+/* The result of a call from export/tree_reader.h. Any data is in the shared buffer. */
 struct confine_result {
     struct confine_error error;
-    uint64_t
-        number; /* whether disk.img is all; the size of the tar file; the pieces of a block */
+    /*
+     * Depends on the call: whether disk.img is the only content (FIND_REST), the tar size
+     * (LIST), or the pieces per block (CUT).
+     */
+    uint64_t number;
     struct dc_tree_file file;
     char left_out[DC_LEFT_OUT_SIZE];
 };
 
 struct confine_message {
     uint32_t type, number;
-    uint32_t job; /* 0: the oldest one that runs */
+    uint32_t job; /* Job number, or 0 for the oldest running job. */
     union {
         char text[PATH_MAX];
         struct confine_name name;
@@ -126,9 +155,11 @@ struct confine_message {
     };
 };
 
-/* Memory that both have, for what is too large for a message. The child can change it at any time. */
+/*
+ * Shared memory for data that is too large for a message. The child can modify it at any time.
+ */
 struct confine_window {
-    char pulled[1 << 20]; /* as much as a push source holds */
+    char pulled[1 << 20]; /* The size of an upload's buffer. */
     char attribute[XATTR_NAME_MAX + 1], value[XATTR_SIZE_MAX];
 };
 
@@ -140,9 +171,10 @@ struct confine_pulled {
     struct dc_source_info info;
 };
 
-/* It may come with a descriptor. */
+/* The parent's response. A file descriptor may be attached. */
 struct confine_answer {
-    int32_t sys; /* why there is none; 0 after an OPEN_RING that has succeeded */
+    /* errno if no descriptor is attached. 0 after a successful CONFINE_OPEN_RING. */
+    int32_t sys;
     bool yes;
     struct confine_error error;
     struct dc_target target;
@@ -151,31 +183,32 @@ struct confine_answer {
 };
 
 struct confine_resolved {
-    int32_t rc, sys; /* of getaddrinfo(3) */
+    int32_t rc, sys; /* Return value and errno of getaddrinfo(3). */
     uint32_t n;
     union confine_ip address[64];
 };
 
 enum confine_order_type {
-    CONFINE_ADD, /* comes with a file in memory that is a packed job */
+    CONFINE_ADD, /* Adds a job, serialised in the attached memfd. */
     CONFINE_CANCEL,
     CONFINE_LIMIT,
-    CONFINE_WAKE,  /* a PULL that had to wait may have more */
-    CONFINE_LOGIN, /* begins a struct confine_login */
+    CONFINE_WAKE,  /* A CONFINE_PULL that had to wait can be retried. */
+    CONFINE_LOGIN, /* The packet is a struct confine_login. */
 };
 
 struct confine_order {
     uint32_t type, job;
-    uint64_t bytes_per_s, connections; /* of CONFINE_LIMIT */
+    uint64_t bytes_per_s, connections; /* Arguments of CONFINE_LIMIT. */
 };
 
-/* The orders of a child that reads a tree. */
+/* A command for a tree reader child. */
 struct confine_call {
     enum {
         CONFINE_FIND_REST,
         CONFINE_LIST,
         CONFINE_READ,
-        CONFINE_CUT, /* len: blocks at most. Where they start is its output */
+        /* Splits the archive into at most `len` blocks, and outputs their offsets. */
+        CONFINE_CUT,
         CONFINE_READ_FILE,
         CONFINE_PACK,
     } type;
@@ -183,7 +216,7 @@ struct confine_call {
     char path[PATH_MAX];
 };
 
-/* struct dc_login, where "" is NULL. */
+/* Wire form of struct dc_login. An empty string stands for NULL. */
 struct confine_login {
     struct confine_order order;
     char user[DC_LOGIN_KEY_SIZE], password[DC_LOGIN_KEY_SIZE], header[DC_LOGIN_HEADER_SIZE];
@@ -191,22 +224,29 @@ struct confine_login {
 
 void confine_error_pack(const struct dc_err *err, struct confine_error *ret);
 void confine_error_unpack(const struct confine_error *error, struct dc_err *ret);
-/* Whether a child may end with it. */
+/* Returns true if a child is allowed to report this error kind. */
 bool confine_is_engine_kind(uint32_t kind);
-/* For `number` of a message with this progress. */
+/* Encodes `progress->engine` for the `number` field of a message. */
 uint32_t confine_engine_number(const struct dc_fill_progress *progress);
 
 /*
- * Make a child's message safe to use, in place: texts end and show nothing invisible, enums and bools are in their
- * ranges, pointers are ours. False: no child of ours sends this.
+ * Validates and sanitises a child's message in place. Checks string termination and the ranges
+ * of enums and booleans, escapes invisible characters, and replaces pointers. Returns false on
+ * a protocol violation.
  */
 bool confine_message_check(struct confine_message *m);
 
-/* One packet, with the descriptor fd unless that is -1. Never waits. */
+/* Sends one packet without blocking, and attaches `fd` unless it is -1. */
 bool confine_send(int socket, const void *data, size_t len, int fd);
-/* Waits for one packet, and answers as recvmsg(2). *ret_fd: what has come with it, or -1. */
+/*
+ * Waits for one packet and returns the same as recvmsg(2). `*ret_fd` is the attached
+ * descriptor, or -1.
+ */
 ssize_t confine_receive(int socket, void *data, size_t len, int *ret_fd);
-/* A file in memory with these bytes, which nobody can change or add to; -1: see errno. */
+/* Returns a sealed, read-only memfd that contains `data`, or -1 with errno set. */
 int confine_memory_file(const void *data, size_t len);
-/* The descriptor of a new window, which is mapped at *ret; -1: see errno. */
+/*
+ * Creates the shared buffer and maps it at `*ret`. Returns its descriptor, or -1 with errno
+ * set.
+ */
 int confine_window_open(struct confine_window **ret);

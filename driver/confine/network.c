@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * confine/network.c - the parent resolves and connects.
+ * confine/network.c - resolves names and opens connections for the child.
  *
- * The child holds addresses against the policy as any fill does, and says why one is refused. Here the policy is enforced.
- * A proxy may be at a denied address: that is allowed with the proxy's port, once the parent has seen its name lead there.
+ * The child also checks the address policy, to produce good error messages, but it is enforced
+ * here. A proxy may have a denied address. That address is allowed on the proxy's port only,
+ * after the parent has resolved the proxy's name to it.
  */
 #include "confine/network.h"
 
@@ -25,23 +26,24 @@
 #include "source/source.h"
 
 enum {
-    LOOKUPS_MOST = 64, /* at once: each is a thread. A fill has up to 32 connections */
-    PROXY_PORT = 1080, /* libcurl, CURLOPT_PROXY: where none is given */
+    /* Concurrent lookups, one thread each. A fill has up to 32 connections. */
+    LOOKUPS_MOST = 64,
+    PROXY_PORT = 1080, /* libcurl's default, see CURLOPT_PROXY. */
     PROXY_TLS_PORT = 443,
 };
 
 struct proxy {
-    char host[256]; /* "": there is none */
+    char host[256]; /* Empty if no proxy is configured. */
     uint16_t port;
     struct confine_resolved found;
 };
 
-/* Shared by the owner and the threads that resolve; the last one frees it. */
+/* Reference counted, because resolver threads may outlive the owner. */
 struct confine_network {
     struct dc_addresses *policy;
-    struct dc_location server; /* with a socket: nothing else may be reached */
+    struct dc_location server; /* If this is a Unix socket, nothing else may be reached. */
 
-    pthread_mutex_t lock; /* for `found` of the proxies, and for users */
+    pthread_mutex_t lock; /* Protects `proxy[].found` and `users`. */
     struct proxy proxy[2];
     unsigned users;
 };
@@ -76,7 +78,10 @@ static void add_literal(struct confine_resolved *found, const char *text)
     found->n++;
 }
 
-/* url is "SCHEME://HOST[:PORT]". libcurl resolves neither addresses nor localhost (RFC 6761 section 6.3). */
+/*
+ * Parses "SCHEME://HOST[:PORT]". Adds the addresses of IP literals and localhost directly,
+ * because libcurl does not look those up (RFC 6761 section 6.3).
+ */
 static void take_proxy(const char *url, struct proxy *ret)
 {
     const char *host = strstr(url, "://") + strlen("://");
@@ -96,7 +101,7 @@ static void take_proxy(const char *url, struct proxy *ret)
     }
 }
 
-/* What is wrong with them, the child finds too, and says. */
+/* Ignores invalid proxy settings, which the child detects and reports. */
 static void take_proxies(struct confine_network *n, const struct dc_source_spec *source)
 {
     DC_AUTO(dc_proxies_done) struct dc_proxies proxies = {0};
@@ -158,7 +163,7 @@ struct confine_network *confine_network_new(const struct dc_source_spec *source)
 
 /* --- Connections --- */
 
-/* Bytes of that address; 0: it may not be reached. */
+/* Returns the length of the socket address if the child may connect to it, otherwise 0. */
 static socklen_t admit_address(struct confine_network *n, const union confine_address *to)
 {
     const sa_family_t family = to->ip.any.sa_family;
@@ -191,13 +196,13 @@ int confine_network_connect(struct confine_network *n, const union confine_addre
     return dc_steal_fd(&fd);
 }
 
-/* --- Names --- */
+/* --- DNS lookups --- */
 
 struct lookup {
     struct confine_network *network;
     struct confine_name name;
     int flags;
-    int fd; /* the result goes here */
+    int fd; /* Socket to send the result to. */
 };
 
 static void find_addresses(const struct lookup *l, struct confine_resolved *ret)
@@ -230,12 +235,12 @@ static void *run_lookup(void *arg)
     }
     pthread_mutex_unlock(&n->lock);
     confine_network_free(n);
-    (void)confine_send(l->fd, &found, sizeof found, -1); /* the child may be gone */
+    (void)confine_send(l->fd, &found, sizeof found, -1); /* The child may have exited. */
     (void)close(l->fd);
     return NULL;
 }
 
-/* Takes l. Answers 0 or an errno. */
+/* Takes ownership of `l`. Returns 0 or an errno value. */
 static int start_lookup(struct lookup *l)
 {
     struct confine_network *n = l->network;
@@ -247,7 +252,7 @@ static int start_lookup(struct lookup *l)
     if (rc == 0)
         rc = pthread_create(&thread, NULL, run_lookup, l);
     if (rc == 0)
-        return pthread_detach(thread); /* resolving a name may take a minute */
+        return pthread_detach(thread); /* Never joined, because a lookup can take a minute. */
     confine_network_free(n);
     (void)close(l->fd);
     free(l);

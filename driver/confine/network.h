@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/network.h - names, connections and CAs for a confined process, by the address policy of its source. */
+/*
+ * confine/network.h - DNS lookups, connections and CA certificates for a sandboxed child,
+ * subject to its source's address policy.
+ */
 #pragma once
 #include "confine/messages.h"
 #include "decant/source.h"
@@ -7,18 +10,24 @@
 struct confine_network;
 
 /*
- * NULL: the source is on no server, its spec is wrong, or there is no memory. That is allowed in all that follows, and
- * refuses everything.
+ * Returns NULL if the source needs no network, its spec is invalid, or memory is short. The
+ * functions below accept NULL and then deny everything.
  */
 struct confine_network *confine_network_new(const struct dc_source_spec *source);
-/* Names that are still being resolved are not waited for. */
+/* Does not wait for running DNS lookups. */
 void confine_network_free(struct confine_network *n);
 
-/* These answer a descriptor for the child, or -1 with errno; EACCES: it may not. None waits for the network. */
+/*
+ * Both return a descriptor for the child without blocking, or -1 with errno set. EACCES means
+ * that the request is not allowed.
+ */
 
 int confine_network_resolve(struct confine_network *n, const struct confine_name *name,
                             int flags);
 int confine_network_connect(struct confine_network *n, const union confine_address *to);
 
-/* authorities.c: a file with the PEM of the system's CAs, as libcurl finds them, or else OpenSSL. */
+/*
+ * Returns a memfd with the system's CA certificates as PEM, or -1. Uses libcurl's paths if
+ * `of_curl` is set, otherwise OpenSSL's.
+ */
 int confine_authorities_open(bool of_curl);

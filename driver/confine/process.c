@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/process.c - start the program of a child, with seven descriptors and little of the environment. */
+/* confine/process.c - starts a child with seven file descriptors and a minimal environment. */
 #include "confine/process.h"
 
 #include <errno.h>
@@ -23,7 +23,7 @@
 
 enum { VARIABLES_MOST = 64, STACK_ERASED = 64 * 1024 };
 
-/* --- Its start --- */
+/* --- Spawning --- */
 
 static bool is_about_proxies(const char *variable)
 {
@@ -44,7 +44,9 @@ void confine_forget_proxies(void)
     }
 }
 
-/* The environment has credentials of other things than the source. */
+/*
+ * Returns true if the child may inherit this variable. Others may hold unrelated credentials.
+ */
 static bool is_passed_on(const char *variable, bool has_proxies)
 {
     static const char *const for_libraries[] = {"LD_LIBRARY_PATH=*", "OPENSSL_*",
@@ -58,7 +60,10 @@ static bool is_passed_on(const char *variable, bool has_proxies)
     return passed;
 }
 
-/* A terminal sends them to both processes. The parent decides, and cancels. */
+/*
+ * A terminal sends these signals to both processes. The child blocks them, so that the parent
+ * can cancel it cleanly.
+ */
 static sigset_t get_blocked_signals(void)
 {
     sigset_t stops;
@@ -69,7 +74,10 @@ static sigset_t get_blocked_signals(void)
     return stops;
 }
 
-/* Answers 0 or an errno. fds: what become its first descriptors, none of which is among those. */
+/*
+ * `fds[i]` becomes the child's descriptor i, and must be at least CONFINE_FDS. Returns 0 or an
+ * errno value.
+ */
 static int spawn_child(const char *program, const struct confine_job *job,
                        const int fds[CONFINE_FDS], pid_t *ret)
 {
@@ -102,7 +110,7 @@ static int spawn_child(const char *program, const struct confine_job *job,
     return rc;
 }
 
-/* A copy that the child's first descriptors do not overwrite. */
+/* Duplicates `fd` above the range of the child's fixed descriptors. */
 static int copy_aside(int fd)
 {
     return fcntl(fd, F_DUPFD_CLOEXEC, CONFINE_FDS);
@@ -120,7 +128,10 @@ static bool open_channel(int *ret_parents, int *ret_childs)
     return *ret_childs >= 0;
 }
 
-/* Not the parent's standard error, which may be a terminal or a file. Without a stream, input is that pipe too. */
+/*
+ * Connects stdout and stderr to a pipe, so that the child cannot access the parent's terminal
+ * or log file. stdin is the source stream, or else the same pipe.
+ */
 static bool open_standard_streams(struct confine_process *p, int fds[CONFINE_FDS])
 {
     int ends[2];
@@ -136,7 +147,7 @@ static bool open_standard_streams(struct confine_process *p, int fds[CONFINE_FDS
            fcntl(p->output, F_SETFL, O_NONBLOCK) == 0;
 }
 
-/* Without one, the pipe of its output keeps the place. */
+/* Without an io_uring, the output pipe serves as a placeholder. */
 static bool pass_ring(int ring, int fds[CONFINE_FDS])
 {
     fds[CONFINE_FD_RING] = copy_aside(ring >= 0 ? ring : fds[STDERR_FILENO]);
@@ -151,7 +162,7 @@ static bool open_job(const struct confine_job *job, int *ret)
     return *ret >= 0;
 }
 
-/* False: see errno. */
+/* Returns false and sets errno on failure. */
 static bool open_descriptors(struct confine_process *p, const struct confine_job *job, int ring,
                              int ret[CONFINE_FDS])
 {
@@ -198,9 +209,9 @@ int confine_process_start(struct confine_process *p, const char *program,
                    "start %s as a confined process", program);
 }
 
-/* --- Its start as a copy of this process --- */
+/* --- Forking --- */
 
-/* Functions that have returned may have left pieces of the environment there. */
+/* Wipes the unused stack, where earlier calls may have left parts of the environment. */
 __attribute__((noinline)) static void erase_stack(void)
 {
     char below[STACK_ERASED];
@@ -208,7 +219,10 @@ __attribute__((noinline)) static void erase_stack(void)
     explicit_bzero(below, sizeof below);
 }
 
-/* The kernel lays the arguments out one after the other, and ps shows that place. */
+/*
+ * Erases the arguments and writes the child's name over them for ps(1). They are contiguous in
+ * memory.
+ */
 static void replace_arguments(char **argv)
 {
     size_t room = 0;
@@ -223,7 +237,10 @@ static void replace_arguments(char **argv)
         memcpy(argv[0], NAME, DC_MIN(strlen(NAME), room - 1));
 }
 
-/* What spawn_child() and exec(2) leave to a spare. */
+/*
+ * Gives a forked child the same signal mask, descriptors and environment as spawn_child()
+ * would.
+ */
 static void become_child(const int fds[CONFINE_FDS], char **argv)
 {
     const sigset_t stops = get_blocked_signals();
@@ -246,7 +263,8 @@ bool confine_process_fork(struct confine_process *p, int ring, char **argv, void
 {
     int fds[CONFINE_FDS];
 
-    if (getenv("LD_PRELOAD")) /* such a library would need system calls of its own */
+    /* A preloaded library might make system calls that the sandbox denies. */
+    if (getenv("LD_PRELOAD"))
         return false;
     const pid_t pid = open_descriptors(p, NULL, ring, fds) ? fork() : -1;
     if (pid == 0) {
@@ -258,9 +276,9 @@ bool confine_process_fork(struct confine_process *p, int ring, char **argv, void
     return pid > 0;
 }
 
-/* --- Its output --- */
+/* --- Logging the child's output --- */
 
-/* As a quoted value: it cannot forge a line of the log. */
+/* Logs the line as a quoted value, so that the child cannot forge log entries. */
 static void log_line(struct confine_process *p, const char *id)
 {
     p->line[p->line_len] = '\0';
@@ -291,9 +309,12 @@ ssize_t confine_process_log(struct confine_process *p, const char *id)
     return got;
 }
 
-/* --- Its end --- */
+/* --- Termination --- */
 
-/* proc(5): the state stands behind the name, which is in parentheses and has 15 bytes at most. */
+/*
+ * In /proc/PID/stat, the state follows the name, which is in parentheses and at most 15 bytes
+ * long. See proc(5).
+ */
 bool confine_process_is_held(const struct confine_process *p)
 {
     char text[64];
@@ -305,7 +326,10 @@ bool confine_process_is_held(const struct confine_process *p)
     return name_end && (name_end[2] == 'D' || name_end[2] == 'T' || name_end[2] == 't');
 }
 
-/* Where SIGCHLD is ignored the kernel reaps, and the number is soon another process's: so ask first. */
+/*
+ * Calls waitpid() before kill(): if SIGCHLD is ignored, the kernel reaps the child and may
+ * reuse its PID.
+ */
 bool confine_process_reap(struct confine_process *p, bool waits)
 {
     pid_t got = p->pid > 0 ? waitpid(p->pid, &p->status, WNOHANG) : -1;
@@ -343,7 +367,7 @@ void confine_process_explain(const struct confine_process *p, const char *input,
 void confine_process_done(struct confine_process *p)
 {
     (void)confine_process_reap(p, true);
-    if (p->stream >= 0) /* a child that was killed has left it not blocking */
+    if (p->stream >= 0) /* A killed child may have left the stream non-blocking. */
         (void)fcntl(p->stream, F_SETFL, p->stream_flags);
     dc_close_at(&p->requests);
     dc_close_at(&p->orders);

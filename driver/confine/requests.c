@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/requests.c - the parent's end of base/system/broker.h. */
+/* confine/requests.c - the parent's side of base/system/broker.h. */
 #include "confine/requests.h"
 
 #include <errno.h>
@@ -22,13 +22,13 @@
 #include "sink/sinks.h"
 #include "source/sibling.h"
 
-/* A fill needs one, and another when it starts over, which it does three times at most. */
+/* A fill needs one spill file, plus one for each of its at most three restarts. */
 enum { SPILLS_MOST = 8 };
 
 char *confine_find_source_path(const struct confine_job *job)
 {
     const struct dc_source_spec *source = &job->spec.source;
-    struct dc_err ignored = {0}; /* the child finds the same, and says it */
+    struct dc_err ignored = {0}; /* The child detects and reports the same error. */
     DC_AUTO(dc_location_done) struct dc_location location = {0};
 
     if (job->kind == CONFINE_TASK)
@@ -63,8 +63,9 @@ static void close_target(struct confine_requests *r)
 }
 
 /*
- * The claim on a device, and the lock on a file, belong to the open file that the child was given. It cannot drop them, and they last
- * while it has that in any way: as a descriptor, a mapping, or a request in its ring. open(2), fcntl(2).
+ * Reopening the target proves that the child has closed it. A device's O_EXCL claim and a
+ * file's lock belong to the open file description. The child cannot drop them, and they last
+ * while it has any descriptor, mapping or io_uring request for it. See open(2) and fcntl(2).
  */
 int confine_requests_take_back_target(struct confine_requests *r, struct dc_err *err)
 {
@@ -89,7 +90,7 @@ void confine_requests_done(struct confine_requests *r)
     dc_buf_free(&r->journal);
 }
 
-/* --- The source, and the files that it may name --- */
+/* --- The source and the files that it references --- */
 
 static int refuse(void)
 {
@@ -97,7 +98,7 @@ static int refuse(void)
     return -1;
 }
 
-/* A pipe is not waited for. */
+/* O_NONBLOCK keeps open() from blocking on a FIFO. */
 static int open_to_read(const char *path)
 {
     return open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
@@ -121,7 +122,7 @@ static bool has_siblings(const struct confine_requests *r)
            dc_source_has(source, DC_TRAIT_SIBLINGS);
 }
 
-/* The real path of an extent of a VMDK image; from malloc. */
+/* Returns the real path of a VMDK extent next to the source. The caller frees it. */
 static char *locate_sibling(const struct confine_requests *r, const char *name,
                             struct dc_err *err)
 {
@@ -134,7 +135,10 @@ static char *locate_sibling(const struct confine_requests *r, const char *name,
     return NULL;
 }
 
-/* The source may lie inside the target, where the child can put a link in its place. */
+/*
+ * Opens the source only once, because it may be inside the target directory, where the child
+ * could replace it with a symbolic link.
+ */
 static int open_source_once(struct confine_requests *r, size_t folder_len)
 {
     if (r->source < 0) {
@@ -147,7 +151,10 @@ static int open_source_once(struct confine_requests *r, size_t folder_len)
     return r->source >= 0 ? fcntl(r->source, F_DUPFD_CLOEXEC, 0) : -1;
 }
 
-/* "NAME" or "../FOLDER/NAME", through no link, for the same reason. */
+/*
+ * Opens "NAME" or "../DIR/NAME" without following symbolic links, which the child may have
+ * planted.
+ */
 static int open_chain_object(const struct confine_requests *r, const char *reference)
 {
     const char *slash = strrchr(reference, '/');
@@ -183,7 +190,9 @@ static int open_source(struct confine_requests *r, const char *path)
     return real ? open_regular(real) : refuse();
 }
 
-/* From then on it is the source. */
+/*
+ * Finds the disk in a mounted container image, and makes it the file that the child may open.
+ */
 static int find_disk(struct confine_requests *r, struct dc_err *err)
 {
     if (!r->source_path &&
@@ -220,7 +229,7 @@ static int get_attribute(struct confine_requests *r, const char *entry,
 
 /* --- The target --- */
 
-/* Answers 0 or an errno. */
+/* Returns 0 or an errno value. */
 static int set_attribute(const struct confine_requests *r, const char *entry, size_t size)
 {
     char name[sizeof r->window->attribute];
@@ -237,7 +246,7 @@ static int open_spill(struct confine_requests *r)
     return r->spills++ < SPILLS_MOST ? dc_file_spill(dir ? dir : FILL_SPILL_DIR, r) : refuse();
 }
 
-/* A fill that starts over opens it again. */
+/* Closes the target first, because a fill that starts over opens it again. */
 static void open_target(struct confine_requests *r, bool keep, struct dc_err *err)
 {
     close_target(r);
@@ -245,7 +254,7 @@ static void open_target(struct confine_requests *r, bool keep, struct dc_err *er
         r->touched = true;
 }
 
-/* Answers 0 or an errno. */
+/* Registers the target with the child's io_uring. Returns 0 or an errno value. */
 static int aim_ring(const struct confine_requests *r)
 {
     const int sys = r->ring < 0 ? -r->ring : -dc_sink_aim_ring(r->ring, r->target.fd);
@@ -258,7 +267,7 @@ static int aim_ring(const struct confine_requests *r)
     return sys;
 }
 
-/* --- The journal: its text is the child's business --- */
+/* --- The journal, which the parent stores without parsing it --- */
 
 static int read_journal(struct confine_requests *r, struct dc_err *err)
 {
@@ -280,7 +289,7 @@ static void write_journal(struct confine_requests *r, struct dc_err *err)
     dc_buf_reset(&r->journal);
 }
 
-/* --- Which of them --- */
+/* --- Dispatching requests --- */
 
 static bool is_machine(const struct confine_message *m)
 {
@@ -340,7 +349,10 @@ static bool is_of_job(const struct confine_requests *r, uint32_t type)
     }
 }
 
-/* A descriptor that goes to the child, or -1: with errno, or with *err, or as there is none to this request. */
+/*
+ * Returns a descriptor to send to the child, or -1 if there is none. Failures set errno or
+ * `*err`, depending on the request.
+ */
 static int do_request(struct confine_requests *r, const struct confine_message *m,
                       struct confine_answer *answer, struct dc_err *err)
 {
@@ -421,14 +433,14 @@ bool confine_requests_serve(struct confine_requests *r, const struct confine_mes
     if (m->type == CONFINE_TASK_OUTPUT)
         return dc_buf_add(r->task.output, m->text, m->number);
     if (m->type == CONFINE_JOURNAL_PART) {
-        (void)dc_buf_adds(&r->journal, m->text); /* write_journal() says if it has failed */
+        (void)dc_buf_adds(&r->journal, m->text); /* write_journal() reports a failure. */
         return true;
     }
-    memset(&answer, 0, sizeof answer); /* nothing of this stack goes to the child */
+    memset(&answer, 0, sizeof answer); /* Do not leak stack contents to the child. */
     dc_autoclose int fd = do_request(r, m, &answer, &err);
     answer.sys = fd < 0 ? errno : 0;
     confine_error_pack(&err, &answer.error);
-    /* The end of a child that has died meanwhile is seen by the next read. */
+    /* If the child has died, the next read detects that. */
     return confine_send(socket, &answer, sizeof answer,
                         m->type == CONFINE_OPEN_TARGET ? r->target.fd : fd) ||
            errno == EPIPE || errno == ECONNRESET;

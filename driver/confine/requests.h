@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/requests.h - what the parent opens and does for a child: only what the job names. */
+/*
+ * confine/requests.h - serves a child's requests, limited to the resources that its job
+ * specifies.
+ */
 #pragma once
 #include "archive/confined_tree.h"
 #include "confine/inlet.h"
@@ -7,7 +10,7 @@
 #include "confine/network.h"
 #include "confine/task.h"
 
-/* The caller's, of a job that is a task. */
+/* The caller's arguments and output buffer for a task job. */
 struct confine_task {
     const struct dc_task_call *call;
     struct dc_buf *output;
@@ -15,37 +18,43 @@ struct confine_task {
 
 struct confine_requests {
     const struct confine_job *job;
-    struct confine_network *network;  /* the child's, borrowed; NULL: it has none */
-    struct dc_memory_account *memory; /* set by its owner, borrowed; NULL: none */
-    char *source_path;                /* NULL: the source is no file                          */
-    int source, source_folder;     /* opened at the first request, and never again; else -1 */
-    struct confine_task task;      /* set by its owner */
-    struct tree volume;            /* of a task that reads files; root -1: not open */
-    struct confine_inlet inlet;    /* its owner opens it */
-    struct confine_window *window; /* NULL: not asked for yet */
-    struct dc_target target;       /* held until the job has ended; fd -1: not open        */
-    struct dc_buf journal;         /* the parts that have come                             */
-    int ring;                      /* the child has it too; else -errno */
+    struct confine_network *network; /* Borrowed. NULL denies all network access. */
+    /* Borrowed and optional. Set after confine_requests_init(). */
+    struct dc_memory_account *memory;
+    char *source_path;         /* NULL unless the source is a file. */
+    int source, source_folder; /* Opened only once, on the first request. Otherwise -1. */
+    struct confine_task task;  /* Set after confine_requests_init(). */
+    struct tree volume; /* The directory that a task reads. `root` is -1 until it is opened. */
+    struct confine_inlet inlet;    /* Opened by the supervisor. */
+    struct confine_window *window; /* NULL until the child requests it. */
+    struct dc_target target;       /* Kept open until the job ends. `fd` is -1 while closed. */
+    struct dc_buf journal;         /* Journal text received so far. */
+    int ring; /* The io_uring shared with the child, or a negative errno value. */
     struct io_uring_params ring_params;
-    unsigned spills;  /* so far */
-    bool touched;     /* the child has had the target                         */
-    bool has_journal; /* the child has written one, or taken one up           */
+    unsigned spills;  /* Number of spill files requested. */
+    bool touched;     /* The child has had access to the target. */
+    bool has_journal; /* The child has written a journal or read an existing one. */
 };
 
-/* job is borrowed. */
+/* `job` must outlive `r`. */
 void confine_requests_init(struct confine_requests *r, const struct confine_job *job,
                            struct confine_network *network);
 void confine_requests_done(struct confine_requests *r);
-/* The file that the job reads, from malloc; NULL: there is none. */
+/* Returns the path of the file that the job reads, or NULL. The caller frees it. */
 char *confine_find_source_path(const struct confine_job *job);
 
-/* Answers CONFINE_GET_ATTRIBUTE for an entry of that directory; 0 or an errno. */
+/* Serves CONFINE_GET_ATTRIBUTE for `entry` below `directory`. Returns 0 or an errno value. */
 int confine_pass_attribute(struct tree *directory, const char *entry,
                            struct confine_window *window, struct confine_answer *answer);
 
-/* For a job that has ended in a child that lives on: close its target. DC_BUSY: the child has not. Else the target is broken. */
+/*
+ * Closes the target of a finished job, and verifies that its still running child has closed it
+ * too. Fails with DC_BUSY if not. Any other error means that the target is broken.
+ */
 int confine_requests_take_back_target(struct confine_requests *r, struct dc_err *err);
 
-/* Do what a checked message asks for, and answer it on the socket. False: no child of ours asks this, or so. */
+/*
+ * Serves a validated request and responds on `socket`. Returns false on a protocol violation.
+ */
 bool confine_requests_serve(struct confine_requests *r, const struct confine_message *m,
                             int socket);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/seal.c - limits, directory, user, capabilities, Landlock, seccomp: each as far as the kernel and the runtime allow. */
+/*
+ * confine/seal.c - applies resource limits, chroot, a user change, capability dropping,
+ * Landlock and seccomp, as far as the host allows.
+ */
 #include "confine/seal.h"
 
 #include <fcntl.h>
@@ -20,20 +23,22 @@
 
 /* --- Limits --- */
 
-#define BUFFERS_USUAL   (200 * DC_MIB) /* decant/fill.h: 64 MiB, and 136 for xz -9      */
-#define BUFFERS_MOST    (1024 * DC_GIB)
-#define SPACE_BESIDE    (640 * DC_MIB) /* stacks and heaps, of which little is touched   */
-#define SPACE_FOLLOWER  (16 * DC_MIB)  /* the same of a fill that shares its download    */
+#define BUFFERS_USUAL (200 * DC_MIB) /* 64 MiB, plus 136 MiB for xz -9. See decant/fill.h. */
+#define BUFFERS_MOST  (1024 * DC_GIB)
+/* Address space for stacks and heaps, mostly untouched. */
+#define SPACE_BESIDE (640 * DC_MIB)
+/* Extra address space per fill that shares the download. */
+#define SPACE_FOLLOWER  (16 * DC_MIB)
 #define SPACE_SANITIZER (4 * DC_GIB)
 #define STACK_BYTES     (2 * DC_MIB)
 
 enum {
-    DESCRIPTORS = 512, /* 32 connections, or 64 fills, have a few each */
-    HEAPS = 2,         /* glibc reserves 64 MiB of addresses for each */
+    DESCRIPTORS = 512, /* Enough for 32 connections or 64 fills. */
+    HEAPS = 2,         /* glibc reserves 64 MiB of address space per malloc arena. */
     NOBODY = 65534,
 };
 
-/* Bytes of addresses that are in use; 0: not known. proc(5) */
+/* Returns the process's virtual memory size in bytes, or 0 if unknown. See proc(5). */
 static uint64_t read_address_space(void)
 {
     dc_autoclose int fd = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
@@ -54,7 +59,10 @@ static bool lower_limit(int resource, uint64_t most)
     return setrlimit(resource, &limit) == 0;
 }
 
-/* Else threads and heaps take addresses by `ulimit -s` and by the number of processors. */
+/*
+ * Fixes the stack size and arena count. Otherwise, address space use depends on `ulimit -s` and
+ * the number of CPUs.
+ */
 static void bound_reservations(void)
 {
     pthread_attr_t attr;
@@ -66,7 +74,10 @@ static void bound_reservations(void)
     (void)pthread_attr_destroy(&attr);
 }
 
-/* If its control group runs out of memory, the kernel kills this process before its parent. Anybody may raise the score. proc(5) */
+/*
+ * Makes the OOM killer choose this process before its parent. Raising the score needs no
+ * privileges. See proc(5).
+ */
 static void offer_to_oom_killer(void)
 {
     static const char first[] = "1000";
@@ -76,12 +87,13 @@ static void offer_to_oom_killer(void)
         (void)!write(fd, first, strlen(first));
 }
 
-/* Addresses, because RLIMIT_DATA does not count shared mappings. */
+/* Limits memory with RLIMIT_AS, because RLIMIT_DATA does not count shared mappings. */
 static bool set_limits(const struct confine_job *job)
 {
     const struct dc_fill_spec *spec = &job->spec;
     const uint64_t used = read_address_space();
-    const bool sanitized = used > 1024 * DC_GIB; /* only their shadow memory is that large */
+    /* Only a sanitizer's shadow memory is this large. */
+    const bool sanitized = used > 1024 * DC_GIB;
     const uint64_t buffers = DC_MIN(DC_MAX(spec->memory_bytes, BUFFERS_USUAL), BUFFERS_MOST);
     const uint64_t more = 2 * buffers + SPACE_BESIDE + (sanitized ? SPACE_SANITIZER : 0) +
                           (job->shares ? SPACE_FOLLOWER * CONFINE_JOBS_MOST : 0);
@@ -103,7 +115,10 @@ static bool set_capabilities(uint32_t kept)
     return syscall(SYS_capset, &header, sets) == 0;
 }
 
-/* Without CAP_KILL the parent, which has the same capabilities, could not end a child of another user. */
+/*
+ * Switches from root to nobody. Stays root without CAP_KILL, because the parent has the same
+ * capabilities and could not kill another user's process.
+ */
 static bool leave_root(const struct confine_job *job)
 {
     const uid_t opener = geteuid();
@@ -121,13 +136,16 @@ static bool leave_root(const struct confine_job *job)
     return true;
 }
 
-/* For owners, for what belongs to others then, for set-id bits and for the capabilities of programs. */
+/*
+ * Returns the capabilities to keep. Unpacking files needs those for changing owners, accessing
+ * other users' files, and setting set-ID bits and file capabilities.
+ */
 static uint32_t get_needed_capabilities(const struct confine_job *job)
 {
     const uint32_t for_files =
         1u << CAP_CHOWN | 1u << CAP_DAC_OVERRIDE | 1u << CAP_FOWNER | 1u << CAP_FSETID;
 
-    if (confine_job_reads_files(job)) /* worker pods have only the second */
+    if (confine_job_reads_files(job)) /* Worker pods have only CAP_DAC_OVERRIDE. */
         return 1u << (confine_get_capabilities() & 1u << CAP_DAC_READ_SEARCH
                           ? CAP_DAC_READ_SEARCH
                           : CAP_DAC_OVERRIDE);
@@ -136,7 +154,10 @@ static uint32_t get_needed_capabilities(const struct confine_job *job)
     return for_files | 1u << CAP_SETFCAP | (job->spec.device_nodes ? 1u << CAP_MKNOD : 0);
 }
 
-/* Not dumpable: other processes of its user cannot read the source's credentials. */
+/*
+ * Also makes the process non-dumpable, so that others with the same user ID cannot read the
+ * source's credentials.
+ */
 static bool drop_capabilities(uint32_t kept)
 {
     const bool dropped = set_capabilities(kept);
@@ -147,7 +168,7 @@ static bool drop_capabilities(uint32_t kept)
 
 /* --- Landlock --- */
 
-/* Of these rights all but running programs and controlling devices. */
+/* Grants `rights` below the working directory, except execution and device ioctls. */
 static bool allow_working_directory(int rules, uint64_t rights)
 {
     enum { IOCTL_DEV = 1 << 15 };
@@ -159,16 +180,20 @@ static bool allow_working_directory(int rules, uint64_t rights)
                                (long)LANDLOCK_RULE_PATH_BENEATH, &rule, 0L) == 0;
 }
 
-/* A set of rules that handles all that this version knows, and allows nothing; -1: refused. */
+/*
+ * Creates a ruleset that denies everything known to this Landlock ABI version. Returns -1 on
+ * error.
+ */
 static int make_rules(long version, uint64_t *ret_files)
 {
-    static const unsigned file_rights[] = {0, 13, 14, 15, 15, 16}; /* how many, by version */
+    /* Number of file access rights in each ABI version. */
+    static const unsigned file_rights[] = {0, 13, 14, 15, 15, 16};
     const struct {
         uint64_t files, network, scopes;
     } handled = {
         .files = (1ull << file_rights[DC_MIN((size_t)version, DC_LEN(file_rights) - 1)]) - 1,
-        .network = version >= 4 ? 3 : 0, /* bind and connect by TCP */
-        .scopes = version >= 6 ? 3 : 0,  /* abstract sockets, and signals */
+        .network = version >= 4 ? 3 : 0, /* TCP bind and connect. */
+        .scopes = version >= 6 ? 3 : 0,  /* Abstract Unix sockets and signals. */
     };
 
     *ret_files = handled.files;
@@ -176,10 +201,11 @@ static int make_rules(long version, uint64_t *ret_files)
 }
 
 /*
- * Allow nothing, or the working directory. Some kernels of RHEL 9 report a version whose rules
- * they refuse, so each lower one is tried. Version 1 lets no file be linked or moved into
- * another directory; there, the root directory alone keeps in a child that makes files.
- * Linux, Documentation/userspace-api/landlock.rst.
+ * Denies all access, except to the working directory if the job needs it. Falls back to lower
+ * ABI versions, because some RHEL 9 kernels reject the version that they report.
+ *
+ * Version 1 forbids linking or moving files between directories, so there a child that creates
+ * files relies on chroot alone. See Documentation/userspace-api/landlock.rst in Linux.
  */
 static bool deny_by_landlock(const struct confine_job *job, bool has_root_directory)
 {
@@ -204,7 +230,7 @@ static bool deny_by_landlock(const struct confine_job *job, bool has_root_direct
 unsigned confine_seal(const struct confine_job *job)
 {
     const bool opens_files = confine_job_opens_files(job);
-    /* Not later: a user namespace gives all. */
+    /* Compute this first, because entering a user namespace grants all capabilities. */
     const uint32_t kept = get_needed_capabilities(job) & (uint32_t)confine_get_capabilities();
     unsigned missing = 0;
 
@@ -212,12 +238,18 @@ unsigned confine_seal(const struct confine_job *job)
         missing |= 1u << DC_CONFINE_LIMITS;
     if ((opens_files || job->kind == CONFINE_CHECK) && !confine_root_directory(job))
         missing |= 1u << DC_CONFINE_DIRECTORY;
-    /* What no entry names belongs to the user who makes it, and file servers give their rights to that one. */
+    /*
+     * Jobs that open files keep their user: it is the default owner of new files, and the one
+     * that file servers authorise.
+     */
     if (!opens_files && !leave_root(job))
         missing |= 1u << DC_CONFINE_USER;
     if (!drop_capabilities(kept))
         missing |= 1u << DC_CONFINE_CAPABILITIES;
-    /* After the change of the user, which clears it. No writer stays behind. */
+    /*
+     * Die with the parent, so that no writer is left behind. Set this after changing the user,
+     * which clears it.
+     */
     if (prctl(PR_SET_PDEATHSIG, (long)SIGKILL, 0L, 0L, 0L) != 0 || getppid() != job->parent)
         _exit(EXIT_FAILURE);
     if (!deny_by_landlock(job, !(missing & 1u << DC_CONFINE_DIRECTORY)))

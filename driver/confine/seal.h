@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/seal.h - a process gives up its rights, for good. */
+/* confine/seal.h - irreversibly drops the privileges of a process. */
 #pragma once
 #include "confine/job.h"
 
 /*
- * Before the first thread starts, and in the directory that it fills or reads. Answers bit N for each enum dc_confine_part N that
- * could not be had.
+ * Enters the sandbox. Call before starting any thread, from the directory that the job writes
+ * or reads. Returns a bit mask of the unavailable enum dc_confine_part features.
  */
 unsigned confine_seal(const struct confine_job *job);
 
-/* --- Its steps. False: not possible here. --- */
+/* --- Individual steps. They return false if this host does not support them. --- */
 
-/* directory.c: nothing outside the working directory has a name, and no device that is made in it can be opened. */
+/* Makes the working directory the root, and prevents opening device nodes in it. */
 bool confine_root_directory(const struct confine_job *job);
-/* directory.c: bit N for each effective capability N. */
+/* Returns the effective capabilities as a bit mask. */
 uint64_t confine_get_capabilities(void);
-/* syscalls.c: the last one. */
+/* Installs the seccomp filter. This must be the last step. */
 bool confine_filter_syscalls(const struct confine_job *job);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * confine/spare.c - none -> one that waits -> it gets a job, and is a child like any other -> none.
+ * confine/spare.c - keeps one pre-started child waiting for a job.
  *
- * While it waits it has read nothing, and belongs to no tenant. It is made with a ring, as none can be sent to it later.
+ * A waiting child has read no input and belongs to no tenant. It inherits an io_uring, because
+ * one cannot be passed to it later.
  */
 #include "confine/spare.h"
 
@@ -14,9 +15,9 @@
 struct dc_confined_spare {
     const char *program;
     bool is_last;
-    struct dc_monitor monitor; /* of the rest */
+    struct dc_monitor monitor; /* Protects the fields below. */
     struct confine_process process;
-    int ring; /* negative: it has none */
+    int ring; /* The child's io_uring, or negative. */
     struct io_uring_params ring_params;
 };
 
@@ -76,7 +77,7 @@ void confine_spare_renew(struct dc_confined_spare *spare)
     dc_monitor_unlock(&spare->monitor);
 }
 
-/* One that has died refuses the order. */
+/* Sends the job to the waiting child. Returns false on failure, for example if it has died. */
 static bool hand_over(struct dc_confined_spare *spare, struct confine_requests *r,
                       struct confine_process *ret)
 {

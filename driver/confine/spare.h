@@ -1,14 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-/* confine/spare.h - a child that is started before its job is known, because loading its libraries takes longer than a small job. */
+/*
+ * confine/spare.h - a child that is started in advance, because loading its libraries takes
+ * longer than a small job.
+ */
 #pragma once
 #include "confine/confine.h"
 #include "confine/process.h"
 #include "confine/requests.h"
 
-/* As dc_confined_spare_fork(), with the main function of the child. */
+/* Like dc_confined_spare_fork(), with run() as the child's main function. */
 struct dc_confined_spare *confine_spare_fork(char **argv, void (*run)(void));
-/* Give it the job of r, which then has its ring. False, also for NULL: none can do it, and r is as it was. */
+/*
+ * Hands the job of `r` to the waiting child, whose io_uring replaces that of `r`. Returns false
+ * and leaves `r` unchanged if `spare` is NULL or has no usable child.
+ */
 bool confine_spare_take(struct dc_confined_spare *spare, struct confine_requests *r,
                         struct confine_process *ret);
-/* Start one, unless one waits or spare is NULL. Why that fails is told by the next job, which tries itself. */
+/*
+ * Starts a waiting child, unless there is one or `spare` is NULL. Ignores errors: the next job
+ * starts its own child and reports them.
+ */
 void confine_spare_renew(struct dc_confined_spare *spare);

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * confine/supervisor.c - a child as its parent sees it.
+ * confine/supervisor.c - the parent's state machine for one child.
  *
- *   starting -> running -> ending -> done() of its jobs
+ *   STARTING -> RUNNING -> ENDING -> done() of its jobs
  *
- * READY ends the first state, and is believed: the child has read nothing foreign by then. The DONE of its last job ends the
- * second, as does a crash, a long silence, or a message that must not come. While ending, the child is killed and reaped: so
- * nothing writes to a target when its owner hears of the end. A job that ends before others of its child gets done() once
- * the kernel shows that the child has closed that target.
+ * READY leads to RUNNING. It can be trusted, because the child has not read any input yet. The
+ * last job's DONE, a crash, a timeout or a protocol violation leads to ENDING. The child is
+ * then killed and reaped, so nothing can write to a target when done() is called.
+ *
+ * A job that finishes before others in the same child gets done() once the kernel confirms that
+ * the child has closed its target.
  */
 #include "confine/supervisor.h"
 
@@ -24,35 +26,40 @@
 #include "location/specs.h"
 #include "net/loop.h"
 
-/* Ticks are counted, not time: a parent that was stopped has not listened. */
+/*
+ * Timeouts count ticks rather than elapsed time, so that suspending the parent does not trigger
+ * them.
+ */
 enum {
     TICK_MS = 1000,
-    SILENT_TICKS = CONFINE_SILENT_S, /* a child's loop reports each second */
+    SILENT_TICKS = CONFINE_SILENT_S, /* A healthy child sends a keepalive every second. */
     CANCEL_TICKS = 30,
     REAP_MOST_MS = 128,
-    RELEASE_TRIES = 100, /* each waits a millisecond longer: 5 s */
+    RELEASE_TRIES = 100, /* Each retry waits 1 ms longer, for a total of 5 s. */
 };
 
 enum state { STARTING, RUNNING, ENDING };
 
 struct confine_supervisor {
     struct dc_loop *loop;
-    struct dc_confined_group *group; /* NULL: no more jobs come */
-    struct dc_confined_spare
-        *spare; /* to be renewed after a second, or at the end: not while the job starts */
+    struct dc_confined_group *group; /* NULL if the child accepts no more jobs. */
+    /* Replenished after a second or when the child ends, so as not to slow the job's start. */
+    struct dc_confined_spare *spare;
     enum state state;
-    const char *input; /* what it parses, for messages */
+    const char *input; /* What the child parses, for error messages. */
     struct confine_process process;
     struct confine_network *network;
     struct dc_loop_fd messages, output;
     struct dc_loop_timer tick;
-    unsigned silent_ticks, held_ticks, reap_ms;  /* held: silent, but not by its own fault */
-    struct dc_confined *jobs[CONFINE_JOBS_MOST]; /* by number, less one; NULL: it has ended */
-    unsigned n_jobs;                             /* that it has been given */
-    struct dc_err err;                           /* why the parent has ended it */
+    /* `held_ticks` counts silent ticks while the child is stopped or blocked in I/O. */
+    unsigned silent_ticks, held_ticks, reap_ms;
+    /* Indexed by job number - 1. NULL once a job has ended. */
+    struct dc_confined *jobs[CONFINE_JOBS_MOST];
+    unsigned n_jobs;   /* Number of jobs added so far. */
+    struct dc_err err; /* Why the parent terminated the child. */
 };
 
-/* --- Parts that are missing --- */
+/* --- Missing sandbox features --- */
 
 const char *dc_confine_name_parts(unsigned parts, char ret[DC_CONFINE_PARTS_TEXT])
 {
@@ -98,9 +105,12 @@ int confine_do_without_child(const struct confine_job *job, struct dc_err *err)
     return confine_accept_missing(job, CONFINE_ALL_PARTS, err);
 }
 
-/* --- Its jobs --- */
+/* --- Jobs --- */
 
-/* One that has not said DONE. number 0: the oldest. NULL: there is none. */
+/*
+ * Returns the unfinished job with this number, or the oldest one if `number` is 0. NULL if
+ * there is none.
+ */
 static struct dc_confined *find_running(const struct confine_supervisor *s, unsigned number)
 {
     for (unsigned i = 0; i < s->n_jobs; i++) {
@@ -110,7 +120,7 @@ static struct dc_confined *find_running(const struct confine_supervisor *s, unsi
     return NULL;
 }
 
-/* For the child's output. */
+/* Returns the fill ID under which the child's output is logged. */
 static const char *get_id(const struct confine_supervisor *s)
 {
     for (unsigned i = 0; i < s->n_jobs; i++) {
@@ -130,7 +140,7 @@ static void detach_job(struct dc_confined *c)
     confine_job_done(&c->job);
 }
 
-/* why: for one that has not said DONE. */
+/* Frees the job and calls its done(). `why` is the result if the child sent none. */
 static void finish_job(struct dc_confined *c, const struct dc_err *why)
 {
     const struct dc_fill_events filling = c->fill_events;
@@ -146,7 +156,8 @@ static void finish_job(struct dc_confined *c, const struct dc_err *why)
         report.info = (struct dc_source_info){0};
         report.version[0] = report.progress.digest[0] = '\0';
         report.progress.touched = c->requests.touched;
-        if (!confine_job_has_directory(&c->job)) /* where the journal is the child's own */
+        /* For a directory target, the child manages the journal itself. */
+        if (!confine_job_has_directory(&c->job))
             report.progress.resumable = c->requests.has_journal;
     }
     report.progress.state = DC_FILL_ENDED;
@@ -160,7 +171,7 @@ static void finish_job(struct dc_confined *c, const struct dc_err *why)
         probing.done(probing.arg, &report.info, &err);
 }
 
-/* --- The end --- */
+/* --- Termination --- */
 
 static void leave_group(struct confine_supervisor *s)
 {
@@ -168,7 +179,7 @@ static void leave_group(struct confine_supervisor *s)
         dc_steal(s->group)->child = NULL;
 }
 
-/* Not its jobs. */
+/* Does not free the jobs. */
 static void free_supervisor(struct confine_supervisor *s)
 {
     leave_group(s);
@@ -207,7 +218,10 @@ static void begin_ending(struct confine_supervisor *s)
     dc_loop_timer_arm(s->loop, &s->tick, 0);
 }
 
-/* A target that is broken is no fault of the child or of its other jobs. It goes to nobody, as its fill fails. */
+/*
+ * Finishes a job once the child has closed its target, and kills the child if it does not. A
+ * broken target fails only this fill, so that volume is never handed to a user.
+ */
 static void release_target(struct dc_loop_timer *t)
 {
     struct dc_confined *c = dc_container_of(t, struct dc_confined, release);
@@ -232,9 +246,12 @@ static void release_target(struct dc_loop_timer *t)
     }
 }
 
-/* --- What the child says --- */
+/* --- Messages from the child --- */
 
-/* It has no result without the target, and is cancelled by nobody else. */
+/*
+ * Rejects impossible results: success without an open target, or a cancellation that was not
+ * requested.
+ */
 static bool is_credible(const struct dc_confined *c, const struct confine_error *error)
 {
     if (error->kind == DC_OK)
@@ -262,7 +279,7 @@ static void take_report(struct dc_confined *c, const struct confine_report *repo
         c->report.progress.shared_with[0] = '\0';
 }
 
-/* False: it must not come, or not now. */
+/* Handles a message. Returns false on a protocol violation. */
 static bool take_message(struct confine_supervisor *s, const struct confine_message *m)
 {
     struct dc_confined *c = find_running(s, m->job);
@@ -297,7 +314,7 @@ static bool take_message(struct confine_supervisor *s, const struct confine_mess
     }
 }
 
-/* One message a turn: a child that floods does not keep the loop from the others. */
+/* Reads one message per loop iteration, so that a flooding child cannot starve other work. */
 static void on_message(struct dc_loop_fd *w, uint32_t events)
 {
     struct confine_supervisor *s = dc_container_of(w, struct confine_supervisor, messages);
@@ -305,7 +322,10 @@ static void on_message(struct dc_loop_fd *w, uint32_t events)
     const ssize_t got = recv(w->fd, &m, sizeof m, MSG_DONTWAIT | MSG_TRUNC);
 
     (void)events;
-    /* ECONNRESET: it has left an answer unread. What it has sent comes after that. */
+    /*
+     * ECONNRESET means that the child exited with a response unread. Its last messages still
+     * follow.
+     */
     if (got < 0 && (errno == EAGAIN || errno == EINTR || errno == ECONNRESET))
         return;
     s->silent_ticks = s->held_ticks = 0;
@@ -328,7 +348,7 @@ static void on_output(struct dc_loop_fd *w, uint32_t events)
         dc_loop_fd_remove(s->loop, w);
 }
 
-/* --- Orders --- */
+/* --- Commands to the child --- */
 
 static bool send_order(const struct dc_confined *c, enum confine_order_type type, int fd)
 {
@@ -354,7 +374,9 @@ void confine_order_cancel(struct dc_confined *c)
     (void)send_order(c, CONFINE_CANCEL, -1);
 }
 
-/* False: the child lacks the present login, and the next tick tries again. */
+/*
+ * Sends renewed credentials to the child. Returns false on failure, and the next tick retries.
+ */
 static bool pass_login(struct dc_confined *c)
 {
     const unsigned version = dc_temporary_login_version(c->login);
@@ -376,9 +398,9 @@ static bool pass_login(struct dc_confined *c)
     return c->login_version == version;
 }
 
-/* --- Each second --- */
+/* --- Periodic checks --- */
 
-/* One is wanted, or was cancelled a moment ago. */
+/* Returns true if any unfinished job is not cancelled, or is still within its grace period. */
 static bool has_job_in_time(const struct confine_supervisor *s)
 {
     for (unsigned i = 0; i < s->n_jobs; i++) {
@@ -388,7 +410,10 @@ static bool has_job_in_time(const struct confine_supervisor *s)
     return false;
 }
 
-/* A cancelled job may wait for a volume that hangs. The others end first, as a kill would take them, too; no new one joins. */
+/*
+ * Renews credentials and enforces the cancellation timeout. A cancelled job may be stuck on a
+ * hung volume. The child then takes no new jobs, and is killed after its other jobs have ended.
+ */
 static void watch_job(struct confine_supervisor *s, struct dc_confined *c)
 {
     (void)pass_login(c);
@@ -400,7 +425,7 @@ static void watch_job(struct confine_supervisor *s, struct dc_confined *c)
         (void)dc_fail(&s->err, DC_CANCELLED, 0, "the fill was cancelled");
 }
 
-/* A child whose loop hangs in a system call cannot say so itself. */
+/* Reports a stalled target on behalf of a child that is blocked in a system call. */
 static void report_held(const struct confine_supervisor *s)
 {
     for (unsigned i = 0; i < s->n_jobs; i++) {
@@ -445,12 +470,12 @@ static void on_tick(struct dc_loop_timer *t)
     } else if (confine_process_reap(&s->process, false)) {
         finish_child(s);
     } else {
-        s->reap_ms += s->reap_ms < REAP_MOST_MS; /* by a millisecond more each time */
+        s->reap_ms += s->reap_ms < REAP_MOST_MS; /* Back off by 1 ms each time. */
         dc_loop_timer_arm(s->loop, t, s->reap_ms);
     }
 }
 
-/* --- The start --- */
+/* --- Startup --- */
 
 static int prepare_job(struct dc_confined *c, const struct confine_job *job,
                        struct confine_supervisor *s, struct dc_err *err)
@@ -472,13 +497,16 @@ static int prepare_job(struct dc_confined *c, const struct confine_job *job,
     return 0;
 }
 
-/* The child gets no other credentials and no other rights than it has. It tells its fills apart by their paths. */
+/*
+ * Returns true if the job can join this child. It must need the same credentials and
+ * privileges, and have a distinct target path, by which the child identifies it.
+ */
 static bool can_take(const struct confine_supervisor *s, const struct confine_job *job)
 {
     const struct dc_confined *running = find_running(s, 0);
     struct dc_source_spec source = job->spec.source;
 
-    source.login = NULL; /* a job that shares has none in it */
+    source.login = NULL; /* Shared jobs have no temporary credentials. */
     for (unsigned i = 0; i < s->n_jobs; i++) {
         if (s->jobs[i] &&
             dc_is_same_text(s->jobs[i]->job.spec.target_path, job->spec.target_path))
@@ -489,7 +517,10 @@ static bool can_take(const struct confine_supervisor *s, const struct confine_jo
            dc_source_is_same(&running->job.spec.source, &source);
 }
 
-/* Threads write its target: Linux sends no ring through a socket. */
+/*
+ * Adds a fill to a running child. It writes with threads, because Linux cannot pass an io_uring
+ * over a socket.
+ */
 static bool join_child(struct dc_confined *c, struct confine_job job,
                        struct confine_supervisor *s)
 {

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * confine/syscalls.c - the system calls of a confined process, as a seccomp filter.
+ * confine/syscalls.c - the seccomp filter of the sandboxed child.
  *
- * None of them makes a descriptor that leads out of the process, but those for a directory.
- * All others fail with EPERM and do not kill, because a newer library may try a call that it
- * can do without. A caller that ignores the error goes wrong in silence, though: with
- * CONFINE_STRICT_VARIABLE, a refusal that `harmless` does not list ends the process.
+ * No allowed call opens anything outside the process, except in jobs that work on a directory.
+ * Other calls fail with EPERM instead of killing the process, because a newer library may try
+ * optional ones.
+ *
+ * An ignored EPERM can hide a bug. If CONFINE_STRICT_VARIABLE is set, any denied call that is
+ * not in `harmless` therefore terminates the process.
  */
 #include "confine/seal.h"
 
@@ -40,7 +42,10 @@
 
 #ifdef ARCHITECTURE
 
-/* Only older processors have these. Their C libraries use them in place of ppoll(2), epoll_pwait(2) and fchmodat(2). */
+/*
+ * Older architectures have legacy system calls that their C libraries use instead of ppoll(2),
+ * epoll_pwait(2) and fchmodat(2).
+ */
 #ifdef SYS_poll
 #define OLD_OR(old, call) old
 #define AND_OLD(old)      , old
@@ -49,18 +54,18 @@
 #define AND_OLD(old)
 #endif
 
-/* --- With any arguments. The most frequent come first. --- */
+/* --- Calls allowed with any arguments, most frequent first --- */
 
 static const unsigned of_all[] = {
-    /* Descriptors that it has. */
+    /* I/O on descriptors that are already open. */
     SYS_read, SYS_write, SYS_pread64, SYS_recvmsg, SYS_lseek, SYS_close, SYS_fstat,
     /* Memory, locks and time. Without mremap(2), realloc() copies. */
     SYS_futex, SYS_brk, SYS_munmap, SYS_clock_gettime,
-    /* Its own end; glibc says why with writev(2). */
+    /* Exiting and aborting. glibc prints fatal errors with writev(2). */
     SYS_exit_group, SYS_writev, SYS_getpid, SYS_gettid, SYS_rt_sigprocmask,
     SYS_restart_syscall};
 
-/* The engine, with its loop and its threads. */
+/* Needed by the engine's event loop and threads. */
 static const unsigned of_engine[] = {OLD_OR(SYS_epoll_wait, SYS_epoll_pwait),
                                      SYS_epoll_ctl,
                                      SYS_eventfd2,
@@ -72,21 +77,24 @@ static const unsigned of_engine[] = {OLD_OR(SYS_epoll_wait, SYS_epoll_pwait),
                                      SYS_geteuid,
                                      SYS_uname};
 
-/* For the target, and spill files. An inspection has neither. */
+/* Needed to write the target and spill files. Probes have neither. */
 static const unsigned of_fills[] = {SYS_pwrite64,  SYS_fsync,     SYS_fdatasync,
                                     SYS_ftruncate, SYS_fallocate, SYS_fstatfs};
 
-/* For a source on a server: libcurl and libnbd, with the sockets that the parent has connected. */
+/* Needed by libcurl and libnbd to use the sockets that the parent has connected. */
 static const unsigned of_network[] = {SYS_recvfrom,    OLD_OR(SYS_poll, SYS_ppoll),
                                       SYS_shutdown,    SYS_getsockname,
                                       SYS_getpeername, SYS_pipe2,
                                       SYS_gettimeofday};
 
-/* For a directory. The root directory and Landlock say where they lead. */
+/* Needed to read a directory. chroot and Landlock restrict the paths. */
 static const unsigned of_reading[] = {SYS_newfstatat, SYS_statx, SYS_getdents64, SYS_readlinkat,
                                       SYS_fstatfs};
 
-/* A C library whose fchmodat() tries it first goes on without it only after ENOSYS. The same on all processors. */
+/*
+ * fchmodat2(2) must be allowed, because C libraries that try it fall back only on ENOSYS. Its
+ * number is the same on all architectures.
+ */
 #define CALL_FCHMODAT2 452
 
 static const unsigned of_making[] = {SYS_openat,         SYS_openat2,
@@ -102,7 +110,7 @@ static const unsigned of_making[] = {SYS_openat,         SYS_openat2,
                                      SYS_fgetxattr,      SYS_lremovexattr,
                                      SYS_sync_file_range};
 
-/* What the runtime of a sanitizer calls. */
+/* Sanitizer runtimes need additional system calls. */
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #define IS_SANITIZED true
 #else
@@ -113,20 +121,23 @@ static const unsigned of_sanitizers[] = {
     SYS_rt_sigaction, SYS_rt_sigreturn, SYS_set_robust_list, SYS_pipe2,
     SYS_gettimeofday, SYS_getrandom,    SYS_madvise};
 
-/* Refused in ordinary work, by callers that do without. */
+/* Calls that are denied in normal operation, and whose callers cope with that. */
 static const unsigned harmless[] = {
-    SYS_openat, /* glibc counts processors, jansson seeds its hash: both have another way */
-    SYS_socket, /* libcurl looks for IPv6; the parent resolves both families anyway */
-    SYS_mremap, /* realloc() copies */
-    SYS_rt_sigaction,    /* no thread is cancelled, and SIGPIPE is ignored already */
-    SYS_set_robust_list, /* no mutex is robust */
-    SYS_sysinfo,         /* qsort() asks how much memory it may take */
-    SYS_openat2,         /* see rules_of_reading */
+    SYS_openat,          /* glibc's CPU count and jansson's hash seed both have fallbacks. */
+    SYS_socket,          /* libcurl's IPv6 test. The parent resolves both families anyway. */
+    SYS_mremap,          /* realloc() falls back to copying. */
+    SYS_rt_sigaction,    /* No thread is ever cancelled, and SIGPIPE is already ignored. */
+    SYS_set_robust_list, /* Robust mutexes are not used. */
+    SYS_sysinfo,         /* qsort() checks the available memory. */
+    SYS_openat2,         /* See `rules_of_reading`. */
 };
 
-/* --- With some arguments --- */
+/* --- Calls allowed only with certain arguments --- */
 
-/* The lower 32 bits of an argument, masked, have this value; mask 0: any. The kernel ignores the upper bits of these. */
+/*
+ * Matches if the low 32 bits of the argument, ANDed with `mask`, equal `value`. A zero mask
+ * matches anything. The kernel ignores the high bits of these arguments.
+ */
 struct condition {
     unsigned argument, mask, value;
 };
@@ -144,7 +155,7 @@ struct condition {
         argument, bits, 0     \
     }
 
-/* Allowed if both conditions of any of its rules hold. */
+/* A call is allowed if both conditions of any of its rules match. */
 struct rule {
     unsigned call;
     struct condition when[2];
@@ -153,14 +164,14 @@ struct rule {
 #define THREAD (CLONE_THREAD | CLONE_VM | CLONE_FILES | CLONE_FS | CLONE_SIGHAND)
 
 static const struct rule rules_of_all[] = {
-    /* Fast Open would connect a socket whose connection has failed, to any address. */
+    /* TCP Fast Open could reconnect a failed socket to an arbitrary address. */
     {SYS_sendto, {LACKS(3, MSG_FASTOPEN)}},
     {SYS_mmap, {LACKS(2, PROT_EXEC)}},
     {SYS_madvise, {IS(2, MADV_DONTNEED)}},
     {SYS_madvise, {IS(2, MADV_HUGEPAGE)}},
-    /* fstat() of glibc. A filter cannot see that the path is empty. */
+    /* glibc implements fstat() this way. seccomp cannot check that the path is empty. */
     {SYS_newfstatat, {HAS(3, AT_EMPTY_PATH)}},
-    /* Neither locks nor signals. */
+    /* No fcntl(2) commands that affect locks or send signals. */
     {SYS_fcntl, {IS(1, F_GETFL)}},
     {SYS_fcntl, {IS(1, F_SETFL), LACKS(2, O_ASYNC)}},
     {SYS_fcntl, {IS(1, F_GETFD)}},
@@ -185,7 +196,7 @@ static const struct rule rules_of_ring[] = {
 };
 
 static const struct rule rules_of_network[] = {
-    /* One for datagrams could send to any socket that has a name. */
+    /* Only stream sockets: a datagram socket could send to any named socket. */
     {SYS_socketpair,
      {IS(0, AF_UNIX), {1, ~(unsigned)(SOCK_CLOEXEC | SOCK_NONBLOCK), SOCK_STREAM}}},
     {SYS_getsockopt, {IS(1, SOL_SOCKET), IS(2, SO_ERROR)}},
@@ -198,7 +209,10 @@ static const struct rule rules_of_network[] = {
     {SYS_setsockopt, {IS(1, IPPROTO_TCP), IS(2, TCP_KEEPCNT)}},
 };
 
-/* The flags of openat2(2) are in memory; confined_tree.h does without it. */
+/*
+ * openat2(2) is denied because seccomp cannot inspect its flags. confined_tree.h has a
+ * fallback.
+ */
 static const struct rule rules_of_reading[] = {
     {SYS_openat, {LACKS(2, O_ACCMODE | O_CREAT | O_TRUNC)}},
 };
@@ -228,7 +242,7 @@ static void add_load(struct filter *f, size_t at)
     add_step(f, BPF_LD | BPF_W | BPF_ABS, (unsigned)at, 0);
 }
 
-/* Skip so many steps unless what is loaded is `value`. */
+/* Skips `skip` instructions unless the accumulator equals `value`. */
 static void add_test(struct filter *f, unsigned value, unsigned char skip)
 {
     add_step(f, BPF_JMP | BPF_JEQ | BPF_K, value, skip);
@@ -312,7 +326,9 @@ bool confine_filter_syscalls(const struct confine_job *job)
     add_calls(&f, of_fills, fills ? DC_LEN(of_fills) : 0);
     add_calls(&f, of_reading, confine_job_opens_files(job) ? DC_LEN(of_reading) : 0);
     add_calls(&f, of_making, confine_job_has_directory(job) ? DC_LEN(of_making) : 0);
-    /* Its flags are in memory, which a filter cannot read. With this answer glibc takes clone(2). */
+    /*
+     * seccomp cannot inspect the flags of clone3(2). ENOSYS makes glibc fall back to clone(2).
+     */
     add_test(&f, SYS_clone3, 1);
     add_result(&f, SECCOMP_RET_ERRNO | ENOSYS);
     add_rules(&f, rules_of_ring, confine_job_has_ring(job) ? DC_LEN(rules_of_ring) : 0);

@@ -15,7 +15,7 @@
 #include "location/kinds.h"
 #include "net/loop.h"
 
-/* How often the caller is asked whether to stop, while nothing else happens. */
+/* How often stopped() is polled while the loop is idle. */
 #define LOOK_MS 200u
 
 struct waiting {
@@ -60,7 +60,10 @@ static int run_anywhere(const struct dc_confine_options *options, const struct d
                         const struct dc_task_call *call, struct dc_buf *output,
                         struct waiting *w)
 {
-    /* No spare: a child dies with the thread that has started it, and this thread may end. */
+    /*
+     * Do not use a spare child: children die with the thread that started them, and this thread
+     * may exit.
+     */
     const struct dc_confine_options alone = {.mode = options->mode,
                                              .program = options->program};
     const struct dc_confined begun = {

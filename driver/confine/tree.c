@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * confine/tree.c - the parent's end of a child that reads the files of a volume.
+ * confine/tree.c - the parent's side of a sandboxed reader of a volume's files.
  *
- *   start -> READY -> for each call: order -> requests ... -> RESULT
+ *   start -> READY -> for each call: command -> requests... -> RESULT
  *
- * The calling thread waits for the child and serves its requests, one call at a time. The parent reads no directory and no file; it
- * passes on the extended attributes, of which a process without CAP_SYS_ADMIN would not see all.
+ * The calling thread waits for the child and serves its requests, one call at a time. The
+ * parent reads no files or directories. It only fetches extended attributes, some of which are
+ * hidden without CAP_SYS_ADMIN.
  */
 #include <errno.h>
 #include <poll.h>
@@ -22,27 +23,30 @@
 #include "decant/log.h"
 
 #define TICK_MS 1000
-/* In one call that reads: a MiB has 2,048 entries, or one with some 10,000 attributes. */
+/*
+ * Request limit per read call. One MiB of archive holds up to 2,048 entries, or about 10,000
+ * attributes.
+ */
 #define REQUESTS_MOST 100000
 #define INPUT         "the volume"
 
 struct confined_tree {
     struct dc_tree_reader base;
     atomic_bool has_ended;
-    struct dc_err why; /* set before that, and never again */
+    struct dc_err why; /* Written once, before `has_ended` is set. */
 
-    struct dc_monitor monitor; /* of all below, for a whole call */
+    struct dc_monitor monitor; /* Protects the fields below. Held for a whole call. */
     struct confine_process process;
-    struct confine_window *window; /* NULL: not asked for yet */
+    struct confine_window *window; /* NULL until the child requests it. */
     struct tree directory;
-    uint64_t size;              /* of the tar file */
-    struct confine_message got; /* the last one; checked */
+    uint64_t size;              /* Size of the tar archive. */
+    struct confine_message got; /* The last message received, already validated. */
 };
 
-/* What the caller adds to one. */
+/* Optional callbacks for a call. */
 struct call_context {
-    const struct dc_export_watch *watch; /* NULL: none */
-    const struct dc_pack_out *out;       /* NULL: it has no output */
+    const struct dc_export_watch *watch; /* May be NULL. */
+    const struct dc_pack_out *out;       /* NULL if the call streams no output. */
 };
 
 static struct confined_tree *tree_of(struct dc_tree_reader *r)
@@ -50,9 +54,12 @@ static struct confined_tree *tree_of(struct dc_tree_reader *r)
     return dc_container_of(r, struct confined_tree, base);
 }
 
-/* --- Its end --- */
+/* --- Termination --- */
 
-/* Without a kind in *err, the child has ended by itself. */
+/*
+ * Kills and reaps the child, and returns -1. If `*err` is unset, derives it from the exit
+ * status.
+ */
 static int end_child(struct confined_tree *t, struct dc_err *err)
 {
     (void)confine_process_reap(&t->process, true);
@@ -94,9 +101,12 @@ static void close_reader(struct dc_tree_reader *r)
     free(t);
 }
 
-/* --- What the child says --- */
+/* --- Messages from the child --- */
 
-/* Into t->got. Ticks are counted, not time: a parent that was stopped has not listened. */
+/*
+ * Receives a message into `t->got`. The timeout counts ticks, so that suspending the parent
+ * does not trigger it.
+ */
 static int await_message(struct confined_tree *t, const struct dc_export_watch *watch,
                          struct dc_err *err)
 {
@@ -117,7 +127,8 @@ static int await_message(struct confined_tree *t, const struct dc_export_watch *
             ticks += !confine_process_is_held(&t->process);
         else if (fds[1].revents && confine_process_log(&t->process, NULL) == 0)
             fds[1].fd = -1;
-        if (t->process.logged >= CONFINE_LOGGED_MOST) /* a flood must not stop the ticks */
+        /* Stop reading, so that endless output cannot defeat the timeout. */
+        if (t->process.logged >= CONFINE_LOGGED_MOST)
             fds[1].fd = -1;
     }
     const ssize_t got = recv(fds[0].fd, &t->got, sizeof t->got, MSG_DONTWAIT | MSG_TRUNC);
@@ -134,7 +145,7 @@ static int serve_request(struct confined_tree *t, const struct dc_pack_out *out,
     struct confine_answer answer;
     dc_autoclose int fd = -1;
 
-    memset(&answer, 0, sizeof answer); /* nothing of this stack goes to the child */
+    memset(&answer, 0, sizeof answer); /* Do not leak stack contents to the child. */
     if (t->got.type == CONFINE_OPEN_WINDOW && !t->window) {
         fd = confine_window_open(&t->window);
     } else if (t->got.type == CONFINE_GET_ATTRIBUTE && t->window) {
@@ -149,7 +160,9 @@ static int serve_request(struct confined_tree *t, const struct dc_pack_out *out,
                                                                          : end_child(t, err);
 }
 
-/* With the lock. The result is in t->got. */
+/*
+ * Runs one call in the child and leaves its result in `t->got`. The caller holds the monitor.
+ */
 static int run_call(struct confined_tree *t, const struct confine_call *call,
                     struct call_context context, struct dc_err *err)
 {
@@ -160,7 +173,7 @@ static int run_call(struct confined_tree *t, const struct confine_call *call,
     for (uint64_t requests = 0; await_message(t, context.watch, err) == 0; requests++) {
         if (t->got.type == CONFINE_RESULT)
             break;
-        /* Nobody would stop it. */
+        /* A call without a watch cannot be cancelled, so limit its requests. */
         if (!context.watch && requests == REQUESTS_MOST)
             return end_for_lie(t, err);
         if (serve_request(t, context.out, err) != 0)
@@ -175,9 +188,9 @@ static int run_call(struct confined_tree *t, const struct confine_call *call,
     return err->kind == DC_OK ? 0 : -1;
 }
 
-/* --- The calls --- */
+/* --- Tree reader operations --- */
 
-/* Of the answers to it that have no bytes. */
+/* Runs a call whose result leaves no data in the shared buffer. */
 static int call_for_result(struct dc_tree_reader *r, const struct confine_call *call,
                            struct call_context context, struct confine_result *ret,
                            struct dc_err *err)
@@ -213,7 +226,8 @@ static int list_files(struct dc_tree_reader *r, const struct dc_export_watch *wa
 
     if (call_for_result(r, &call, (struct call_context){.watch = watch}, &result, err) != 0)
         return -1;
-    if (result.number == 0) /* no other thread calls yet */
+    /* No lock is needed, because other threads do not use the reader yet. */
+    if (result.number == 0)
         return end_for_lie(tree_of(r), err);
     memcpy(ret_left_out, result.left_out, sizeof result.left_out);
     *ret_size = tree_of(r)->size = result.number;
@@ -308,9 +322,12 @@ static int cut_tar(struct dc_tree_reader *r, size_t max_blocks, struct dc_tree_c
     return rc;
 }
 
-/* --- Its start --- */
+/* --- Startup --- */
 
-/* READY is believed: the child has read nothing of the volume by then, and reads nothing without a call. */
+/*
+ * The READY message can be trusted, because the child does not read the volume before the first
+ * call.
+ */
 static int start_child(struct confined_tree *t, const struct confine_job *job,
                        const char *program, struct dc_err *err)
 {
