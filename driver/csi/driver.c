@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/driver.c - the reference driver: its settings, and what its services share. */
+/* csi/driver.c - settings of the reference CSI driver, and helpers for its services. */
 #include "csi/driver.h"
 
 #include <ctype.h>
@@ -12,9 +12,10 @@
 #include "base/text/buf.h"
 #include "rpc/msg.h"
 
-#define TOPOLOGY_TEXT_MAX 63 /* bytes of a key's prefix and of a value: CSI spec, "Topology" */
+/* Maximum length of a key prefix or value. See "Topology" in the CSI spec. */
+#define TOPOLOGY_TEXT_MAX 63
 
-/* A topology value becomes a label of the Node. */
+/* Checks for a valid label value, because topology values become Node labels. */
 static bool label_ok(const char *s)
 {
     size_t len = strlen(s);
@@ -117,7 +118,7 @@ Csi__V1__Topology *dc_csi_topology(const struct dc_csi_driver *d, const char *zo
 {
     const struct dc_kv here = {d->topology_key, zone[0] ? zone : d->node_id};
     Csi__V1__Topology *t = dc_msg_new(&csi__v1__topology__descriptor);
-    struct dc_err ignored = {0}; /* it can only be memory */
+    struct dc_err ignored = {0}; /* The only possible error is DC_NO_MEMORY. */
 
     if (!t)
         return NULL;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/driver.h - the reference driver: its settings, its volumes, its services. */
+/* csi/driver.h - settings, state and services of the reference CSI driver. */
 #pragma once
 #include "base/program/opts.h"
 #include "base/text/text.h"
@@ -16,79 +16,92 @@
 struct dc_csi_node {
     struct dc_csi_driver *driver;
     char id[DC_ZONE_SIZE];
-    char zone[DC_ZONE_SIZE]; /* "" if the driver has no zones */
+    char zone[DC_ZONE_SIZE]; /* Empty if the driver has no zones. */
     const char *socket;
 };
 
-/* Lives in main(); the services get a pointer to it. */
+/* The driver's state. All services share one instance. */
 struct dc_csi_driver {
-    const char *name; /* CSI driver name */
+    const char *name; /* CSI driver name. */
     const char *node_id;
-    char topology_key[DC_TOPOLOGY_KEY_SIZE]; /* "topology.NAME/node", or zone */
-    const char *socket;                      /* path, as kubelet is told it   */
+    char topology_key[DC_TOPOLOGY_KEY_SIZE]; /* "topology.NAME/node" or "topology.NAME/zone". */
+    const char *socket;                      /* Socket path, as reported to kubelet. */
     struct dc_store *store;
     struct dc_volume_locks locks;
     struct dc_copy_jobs copies;
-    struct dc_csi_node nodes[1 + DC_OPT_LIST_MAX]; /* The first one is node_id. */
+    /* The first entry is the node called `node_id`. */
+    struct dc_csi_node nodes[1 + DC_OPT_LIST_MAX];
     size_t n_nodes;
-    pthread_mutex_t attach_slots; /* Held from counting a node's volumes to adding one. */
+    /* Makes checking the attachment limit and adding an attachment atomic. */
+    pthread_mutex_t attach_slots;
     _Atomic bool has_background_restores;
 
-    bool no_topology;               /* it is announced, and no node or volume has any */
-    bool attach_required;           /* PUBLISH_UNPUBLISH_VOLUME is claimed           */
-    bool no_stage;                  /* STAGE_UNSTAGE_VOLUME is not                   */
-    bool no_recovery;               /* read-only targets skip the journal */
-    bool no_block;                  /* volumes can only be mounted                   */
-    const char *default_fs;         /* "ext4" or "xfs", where a caller does not say  */
-    uint64_t max_volumes;           /* attached to one node; 0: any number           */
-    struct dc_opt_list other_nodes; /* that volumes may be attached to, besides ours */
-    char *private;                  /* directory of dc_publish_unstaged(); malloc    */
+    bool no_topology;               /* Advertise topology support, but report no topology. */
+    bool attach_required;           /* Advertise PUBLISH_UNPUBLISH_VOLUME. */
+    bool no_stage;                  /* Do not advertise STAGE_UNSTAGE_VOLUME. */
+    bool no_recovery;               /* Mount read-only targets with norecovery. */
+    bool no_block;                  /* Reject Block volumes. */
+    const char *default_fs;         /* "ext4" or "xfs". Used if a request has no fs_type. */
+    uint64_t max_volumes;           /* Attachment limit per node, or 0 for none. */
+    struct dc_opt_list other_nodes; /* Additional nodes to which volumes may be attached. */
+    char *private; /* Directory for internal staging paths, see dc_publish_unstaged(). Owned. */
 };
 
-/* Check the names and set the topology key. Strings are borrowed. */
+/* Validates the names and initialises the driver. The strings are borrowed. */
 int dc_csi_driver_init(struct dc_csi_driver *d, const char *name, const char *node_id,
                        struct dc_err *err);
 void dc_csi_driver_done(struct dc_csi_driver *d);
 
-/* Tie volumes to zones instead of nodes. peers: further nodes, each "NAME,ZONE,SOCKET". */
+/*
+ * Ties volumes to zones instead of nodes. `peers` lists additional nodes as "NAME,ZONE,SOCKET".
+ */
 int dc_csi_set_zones(struct dc_csi_driver *d, const char *zone, const struct dc_opt_list *peers,
                      struct dc_err *err);
 /* NULL if this process does not serve the node. */
 const struct dc_csi_node *dc_csi_find_node(const struct dc_csi_driver *d, const char *id);
 
-/* The directory for what the driver stages itself; made if it does. The store is open. */
+/*
+ * Sets the directory for internal staging paths, and creates it if needed. The store must be
+ * open.
+ */
 int dc_csi_driver_private(struct dc_csi_driver *d, struct dc_err *err);
 
-/* dc_cap_parse() of a field volume_capability, for what this driver can do. */
+/* Like dc_cap_parse() for the volume_capability field, but also enforces --no-block. */
 int dc_csi_cap(const struct dc_csi_driver *d, const Csi__V1__VolumeCapability *cap,
                struct dc_cap *ret, struct dc_err *err);
-/* dc_caps_check() of a field volume_capabilities, likewise. */
+/* Like dc_caps_check(), but also applies --no-block and --default-fs. */
 int dc_csi_caps(const struct dc_csi_driver *d, size_t n, Csi__V1__VolumeCapability *const *caps,
                 bool *ret_wants_xfs, struct dc_err *err);
 
-/* The topology of a zone, or of the driver's node if that is "". NULL: out of memory. */
+/*
+ * Builds the topology of `zone`, or of the driver's node if `zone` is empty. NULL if out of
+ * memory.
+ */
 Csi__V1__Topology *dc_csi_topology(const struct dc_csi_driver *d, const char *zone);
-/* The first of the driver's nodes that matches all segments, or NULL. */
+/* Returns the first of the driver's nodes that matches all segments, or NULL. */
 const struct dc_csi_node *dc_csi_match_node(const struct dc_csi_driver *d,
                                             const Csi__V1__Topology *t);
 
-/* Method tables; their service pointer is the driver, or a node for the last one. */
+/*
+ * Method tables. The service pointer is a struct dc_csi_node for the node service, and the
+ * driver for the others.
+ */
 extern const struct dc_rpc_method dc_csi_identity_methods[];
 extern const struct dc_rpc_method dc_csi_controller_methods[];
 extern const struct dc_rpc_method dc_csi_group_methods[];
 extern const struct dc_rpc_method dc_csi_node_methods[];
 
 /*
- * 0 when the volume is attached here by the call whose publish_context (n entries) this is.
- * *ret_readonly: for reading only.
+ * Checks that `publish_context`, with `n` entries, matches the volume's current attachment to
+ * this node. Sets `*ret_readonly` if that is read-only.
  */
 int dc_csi_check_attached(const struct dc_csi_node *node, const char *id, size_t n,
                           const void *publish_context, bool *ret_readonly, struct dc_err *err);
 
 struct dc_condition;
-/* A new VolumeCondition. */
+/* Builds a VolumeCondition message. */
 int dc_csi_condition_message(const struct dc_condition *condition,
                              Csi__V1__VolumeCondition **ret, struct dc_err *err);
 
-/* What kubelet asks on a socket of its own: service/identity.c. */
+/* Returns kubelet's plugin registration service, which is served on a separate socket. */
 struct dc_rpc_service dc_csi_registration_service(struct dc_csi_driver *d);

@@ -27,10 +27,10 @@ struct settings {
     struct dc_opt_list other_nodes, zone_nodes;
     uint64_t max_volumes, delay_ms;
     bool attach_required, no_stage, no_block, no_recovery, no_topology;
-    unsigned default_fs; /* index into file_systems */
+    unsigned default_fs; /* Index into `file_systems`. */
 };
 
-/* Both "unix:///a/b.sock" and "/a/b.sock" mean that path; NULL for anything else. */
+/* Returns the path in "unix:///a/b.sock" or "/a/b.sock", or NULL for any other form. */
 static const char *socket_path(const char *endpoint)
 {
     if (strncmp(endpoint, SCHEME, strlen(SCHEME)) == 0)
@@ -38,7 +38,10 @@ static const char *socket_path(const char *endpoint)
     return endpoint[0] == '/' ? endpoint : NULL;
 }
 
-/* Where kubelet is told of the driver: what was given, or in the folder that was given. */
+/*
+ * Returns the endpoint of the registration socket. If the option is a directory, the socket is
+ * DRIVER-reg.sock in it.
+ */
 static char *registration_endpoint(const struct settings *s)
 {
     const char *path = socket_path(s->registration);
@@ -60,7 +63,7 @@ static int start_server(const char *endpoint, const struct dc_rpc_service *servi
         .n_services = n,
         .workers = WORKERS,
         .queue = QUEUE,
-        .apart = true, /* kubelet does not wait for copies */
+        .apart = true, /* Keeps slow copies from delaying kubelet's calls. */
         .log_calls = true,
     };
 
@@ -69,7 +72,7 @@ static int start_server(const char *endpoint, const struct dc_rpc_service *servi
     return 0;
 }
 
-/* The socket of a further node. */
+/* The server for an additional node given with --zone-node. */
 struct peer_server {
     struct dc_rpc_service services[2];
     char *endpoint;
@@ -87,7 +90,6 @@ static int start_peer(struct dc_csi_node *node, struct peer_server *ret, struct 
     return start_server(ret->endpoint, ret->services, DC_LEN(ret->services), &ret->server, err);
 }
 
-/* Serve until a signal says to stop. */
 static int serve_until_signal(const struct settings *s, struct dc_csi_driver *d,
                               const sigset_t *stop, struct dc_err *err)
 {
@@ -111,7 +113,7 @@ static int serve_until_signal(const struct settings *s, struct dc_csi_driver *d,
                        "--kubelet-registration '%s': expected unix:///PATH or a directory",
                        s->registration);
 
-    /* Kubelet calls the driver as soon as it is told of it. */
+    /* Start the CSI server first, because kubelet calls it right after registration. */
     int rc = start_server(endpoint, csi, DC_LEN(csi), &server, err);
     for (size_t i = 1; rc == 0 && i < d->n_nodes; i++)
         rc = start_peer(&d->nodes[i], &peers[i], err);
@@ -156,18 +158,19 @@ static int run_driver(const struct settings *s, const sigset_t *stop, struct dc_
     if (dc_store_open(s->data_dir, &d.store, err) != 0)
         return -1;
     int rc = dc_csi_driver_private(&d, err);
+    /* Thaw first, because flushing a frozen file system can block. */
     if (rc == 0)
-        rc = dc_freeze_recover(d.store, err); /* before anything flushes what is frozen */
+        rc = dc_freeze_recover(d.store, err);
     if (rc == 0)
         rc = dc_clean_after_crash(d.store, d.private, err);
     if (rc == 0)
         rc = serve_until_signal(s, &d, stop, err);
-    dc_csi_driver_done(&d); /* copies work on the store until here */
+    dc_csi_driver_done(&d); /* Stop the copy threads before closing the store. */
     dc_store_close(d.store);
     return rc;
 }
 
-/* The answer is the process's. */
+/* Returns the exit code. */
 static int run_program(const struct settings *s)
 {
     struct dc_err err = {0};

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/parameters.c - reads the parameters of a storage class, and applies those about sizes and sources. */
+/*
+ * csi/parameters.c - parses StorageClass parameters, and applies those that restrict sizes and
+ * sources.
+ */
 #include "csi/parameters.h"
 
 #include <stdio.h>
@@ -8,7 +11,7 @@
 #include "base/num.h"
 #include "rpc/msg.h"
 
-/* Keys with this prefix are csi-provisioner's: names of claims, and settings of its own. */
+/* csi-provisioner uses this prefix for PVC names and its own settings. */
 #define SIDECAR_PREFIX "csi.storage.k8s.io/"
 #define STEP_MAX       (1024 * DC_GIB)
 #define DELAY_MAX_MS   600000

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/parameters.h - the parameters of a storage class. Each gives its volumes a limit that those of other drivers have, so
- * that clients can be tried against it. Pure.
+ * csi/parameters.h - StorageClass parameters. Each one emulates a limitation of another CSI
+ * driver, for testing clients. These functions do no I/O.
  */
 #pragma once
 #include <stdbool.h>
@@ -12,64 +12,90 @@
 
 #define DC_POOL_SIZE 64
 
-/* What takes time with network disks. */
+/* Simulated delays of network disks. */
 enum dc_delay {
     DC_DELAY_ATTACH,
     DC_DELAY_DETACH,
-    DC_DELAY_DEVICE,   /* from the end of attaching until the volume can be staged */
-    DC_DELAY_SNAPSHOT, /* until a snapshot is ready to use */
-    DC_DELAY_RESTORE,  /* from CreateVolume until a restored volume can be attached */
+    DC_DELAY_DEVICE,   /* From the end of attaching until the volume can be staged. */
+    DC_DELAY_SNAPSHOT, /* Until a snapshot is ready to use. */
+    DC_DELAY_RESTORE,  /* From CreateVolume until a restored volume can be attached. */
     DC_DELAYS,
 };
 
-/* Their names as parameters, and in a volume's record. */
+/* The names of the delays, both as parameters and in meta.json. */
 extern const char *const dc_delay_names[DC_DELAYS];
 
-/* Zeros: there are none. */
+/* A zeroed struct has the default behaviour. */
 struct dc_parameters {
-    /* sizeStep. EBS, Azure and Ceph round up to GiB; OpenEBS ZFS above 1 GiB: pkg/driver/controller.go, getRoundedCapacity. */
+    /*
+     * sizeStep: round sizes up. EBS, Azure and Ceph round to GiB, as does OpenEBS ZFS above 1
+     * GiB (getRoundedCapacity in pkg/driver/controller.go).
+     */
     uint64_t size_step;
-    /* pool: only a source of the same one is restored or cloned. OpenEBS ZFS, CreateSnapClone and CreateVolClone. */
+    /*
+     * pool: restore and clone only within one pool, like OpenEBS ZFS (CreateSnapClone and
+     * CreateVolClone).
+     */
     char pool[DC_POOL_SIZE];
-    /* restoreSize: exact. The same functions; vSphere, pkg/csi/service/vanilla/controller.go. */
+    /*
+     * restoreSize=exact: a copy must have the size of its source, as in OpenEBS ZFS
+     * (CreateSnapClone and CreateVolClone) and vSphere (pkg/csi/service/vanilla/controller.go).
+     */
     bool exact_restore;
-    /* snapshots: "false". Thick volumes of TopoLVM, internal/lvmd/lvservice.go. */
+    /*
+     * snapshots=false: reject snapshots, like TopoLVM's thick volumes
+     * (internal/lvmd/lvservice.go).
+     */
     bool no_snapshots;
     /*
-     * readOnlyMount: second-try. TopoLVM changes the mode of the root after mounting, which fails where that is read-only; the next
-     * call finds the mount. internal/driver/node.go, nodePublishFilesystemVolume.
+     * readOnlyMount=second-try: the first read-only publish fails after mounting, and the
+     * second succeeds. TopoLVM does this because it tries to chmod the mount
+     * (nodePublishFilesystemVolume in internal/driver/node.go).
      */
     bool fails_read_only;
-    /* oldData: a new Block volume is not all zeros, as one of thick LVM. */
+    /* oldData: a new Block volume contains leftover data, as with thick LVM. */
     bool old_data;
     /*
-     * directory: all Filesystem volumes with this name are one, as with the NFS driver's
-     * subDir.
+     * directory: all Filesystem volumes with this value share one directory, as with the NFS
+     * driver's subDir.
      */
     char directory[DC_POOL_SIZE];
-    /* restores: lossy. A writable copy lacks ACLs and attributes, as a clone of CephFS. */
+    /*
+     * restores=lossy: a writable copy loses ACLs and extended attributes, like a CephFS clone.
+     */
     bool lossy;
     /*
-     * snapshotLimit, of each volume. As in RBD, a deleted one counts while its restore lives.
+     * snapshotLimit: maximum snapshots per volume. As in RBD, a deleted snapshot still counts
+     * while a volume restored from it exists.
      */
     uint64_t snapshot_limit;
-    char parent[DC_POOL_SIZE]; /* for that count: the volume from whose snapshot this one is */
+    /* The volume whose snapshot this one was restored from. Used for `snapshot_limit`. */
+    char parent[DC_POOL_SIZE];
     uint64_t delay_ms[DC_DELAYS];
-    /* accessModes: single-node. EBS refuses the others when it creates or attaches a volume. */
+    /* accessModes=single-node: reject multi-node modes when creating or attaching, like EBS. */
     bool single_node;
-    /* snapshotLifetime: volume. Longhorn keeps snapshots inside their volume. */
+    /* snapshotLifetime=volume: delete snapshots with their volume, like Longhorn. */
     bool owns_snapshots;
 };
 
-/* entries: a map<string, string>. Keys of the sidecars are ignored. DC_BAD_INPUT names what is not known. */
+/*
+ * Parses a protobuf map of `n` parameters, ignoring the CSI sidecars' keys. Fails with
+ * DC_BAD_INPUT for an unknown key or value.
+ */
 int dc_parameters_parse(size_t n, const void *entries, struct dc_parameters *ret,
                         struct dc_err *err);
 
-/* range with required_bytes rounded up to the step. Numbers that no volume can have stay, for others to refuse. */
+/*
+ * Returns `range` with required_bytes rounded up to sizeStep. Invalid sizes are left for later
+ * checks to reject.
+ */
 Csi__V1__CapacityRange dc_parameters_round(const struct dc_parameters *p,
                                            const Csi__V1__CapacityRange *range);
 
-/* Whether a volume of `bytes` may be made from a source of this pool and size. DC_BAD_INPUT says why not. */
+/*
+ * Checks that a volume of size `bytes` may be created from a source with this pool and size.
+ * Fails with DC_BAD_INPUT.
+ */
 int dc_parameters_check_source(const struct dc_parameters *p, uint64_t bytes,
                                const char *source_pool, uint64_t source_bytes,
                                struct dc_err *err);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/request.c - checks the fields of CSI requests: texts, paths, maps, capabilities and capacity ranges. */
+/*
+ * csi/request.c - validates strings, paths, maps, capabilities and capacity ranges in CSI
+ * requests.
+ */
 #include "csi/request.h"
 
 #include <limits.h>
@@ -10,7 +13,7 @@
 #include "base/text/buf.h"
 #include "rpc/msg.h"
 
-/* --- Texts, paths and maps --- */
+/* --- Strings, paths and maps --- */
 
 int dc_check_text_field(const char *field, const char *value, struct dc_err *err)
 {
@@ -24,7 +27,10 @@ int dc_check_text_field(const char *field, const char *value, struct dc_err *err
     return 0;
 }
 
-/* U+0000-0008, 000B, 000C, 000E-001F, 007F-009F. The last 32 are C2 80..C2 9F in UTF-8. */
+/*
+ * Matches U+0000-0008, 000B, 000C, 000E-001F and 007F-009F. U+0080-009F are C2 80 to C2 9F in
+ * UTF-8.
+ */
 static bool is_control(const unsigned char *at)
 {
     if (at[0] < 0x20)
@@ -95,7 +101,7 @@ int dc_check_list_field(const char *field, size_t n, char *const *items, struct 
 
 #define MODE(name) CSI__V1__VOLUME_CAPABILITY__ACCESS_MODE__MODE__##name
 
-/* What each access mode means on one node; a mode that is not here is not known. */
+/* The supported access modes and their properties. */
 static const struct {
     int mode;
     bool reader_only, many_targets, many_nodes;
@@ -152,7 +158,7 @@ static int take_digest(struct dc_cap *c, int mode, struct dc_err *err)
     dc_autobuf struct dc_buf all = DC_BUF(2 * DC_CSI_MAP_MAX + 64);
     dc_buf_addf(&all, "%d %s %d", c->block, c->fs, mode);
     for (size_t i = 0; i < c->n_flags; i++) {
-        dc_buf_add(&all, "", 1); /* the NUL between two flags keeps them apart */
+        dc_buf_add(&all, "", 1); /* Separate the flags with NUL. */
         dc_buf_adds(&all, c->flags[i]);
     }
     if (all.failed)
@@ -209,7 +215,7 @@ int dc_caps_check(size_t n, Csi__V1__VolumeCapability *const *caps, bool *ret_wa
 
 #define DEFAULT_BYTES DC_GIB
 #define SECTOR        512ull
-/* Above it, rounding up and the kernel's loff_t could meet; no file system goes there. */
+/* Keeps rounded sizes from overflowing loff_t. */
 #define MOST_BYTES (1ull << 62)
 
 static int check_range(const Csi__V1__CapacityRange *range, struct dc_err *err)
@@ -226,7 +232,10 @@ static int check_range(const Csi__V1__CapacityRange *range, struct dc_err *err)
     return 0;
 }
 
-/* The coarsest rounding that stays within the limit. A part of a sector is not told. */
+/*
+ * Rounds up to the coarsest step that stays within `limit`. The reported capacity never exceeds
+ * `limit`.
+ */
 static struct dc_capacity round_up(uint64_t want, uint64_t limit)
 {
     static const uint64_t steps[] = {DC_MIB, 4 * DC_KIB, SECTOR};
@@ -280,7 +289,7 @@ int dc_capacity_grow(const Csi__V1__CapacityRange *range, struct dc_capacity hav
     if (want > MOST_BYTES)
         return dc_fail(err, DC_NO_SPACE, 0, "%llu bytes are more than any volume can have",
                        (unsigned long long)want);
-    /* Exactly what is asked for: callers compare. */
+    /* Report exactly the requested capacity, because callers compare it. */
     uint64_t size = dc_align_up(want, SECTOR);
     *ret = want <= have.capacity ? have : (struct dc_capacity){size, want};
     return 0;

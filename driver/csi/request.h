@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/request.h - what the fields of a CSI request may hold, and what they ask for. Pure.
+ * csi/request.h - validates and parses the fields of CSI requests, without I/O.
  *
- * Source: CSI spec v1.12.0, "Size Limits" and "Required vs. Optional". All failures are
- * DC_BAD_INPUT and name the field as the .proto does.
+ * See CSI spec v1.12.0, "Size Limits" and "Required vs. Optional". Unless noted otherwise,
+ * errors are DC_BAD_INPUT and use the field names of the .proto file.
  */
 #pragma once
 #include <stdbool.h>
@@ -14,73 +14,77 @@
 #include "decant/err.h"
 #include "proto/csi.pb-c.h"
 
-#define DC_CSI_TEXT_MAX 128  /* bytes of a string field, unless its comment says otherwise */
-#define DC_CSI_MAP_MAX  4096 /* bytes of a map<string, string>, keys and values            */
-#define DC_CSI_NODE_MAX 256  /* bytes of node_id                                           */
+#define DC_CSI_TEXT_MAX 128  /* Default size limit of a string field. */
+#define DC_CSI_MAP_MAX  4096 /* Limit on the total size of a map's keys and values. */
+#define DC_CSI_NODE_MAX 256  /* Size limit of node_id. */
 
-/* Present and at most DC_CSI_TEXT_MAX bytes. */
+/* Checks that a string is non-empty and at most DC_CSI_TEXT_MAX bytes long. */
 int dc_check_text_field(const char *field, const char *value, struct dc_err *err);
-/* A volume's name: as above, and no control characters but tab, line feed and return. */
+/* Like dc_check_text_field(), but also rejects control characters other than tab, LF and CR. */
 int dc_check_name_field(const char *field, const char *value, struct dc_err *err);
-/* Present, absolute, without a ".." component, and short enough for the kernel. */
+/* Checks that a path is absolute, shorter than PATH_MAX and has no ".." component. */
 int dc_check_path_field(const char *field, const char *value, struct dc_err *err);
-/* n pairs laid out as protobuf-c does it for any map<string, string>. */
+/* Checks a protobuf-c map<string, string> with `n` entries against DC_CSI_MAP_MAX. */
 int dc_check_map_field(const char *field, size_t n, const void *entries, struct dc_err *err);
-/* The same limit for a list of strings. */
+/* Checks the total size of a string list against DC_CSI_MAP_MAX. */
 int dc_check_list_field(const char *field, size_t n, char *const *items, struct dc_err *err);
 
-/* --- How a volume is to be used: a checked VolumeCapability as plain data --- */
+/* --- Volume capabilities --- */
 
 /*
- * Source: CSI spec v1.12.0, "VolumeCapability". Volumes of this driver live on one node, so
- * that "multi node" modes mean several users on that node, who share one device or one mount.
+ * A validated VolumeCapability (CSI spec v1.12.0). This driver's volumes live on one node, so
+ * multi-node modes mean several users of one device or mount on that node.
  */
 
 struct dc_cap {
-    bool block;         /* as a device; else mounted                                  */
-    bool reader_only;   /* the access mode forbids writing                            */
-    bool many_targets;  /* the access mode allows more than one target on this node   */
-    bool many_nodes;    /* the access mode allows more than one node                  */
-    const char *fs;     /* "ext4" or "xfs"; "": a block volume, or any will do; static */
-    char *const *flags; /* mount flags; borrowed from the message; may hold secrets   */
+    bool block;         /* Block access rather than a mount. */
+    bool reader_only;   /* The access mode forbids writing. */
+    bool many_targets;  /* The access mode allows several targets on one node. */
+    bool many_nodes;    /* The access mode allows several nodes. */
+    const char *fs;     /* Static string: "ext4", "xfs", or "" if unspecified. */
+    char *const *flags; /* Mount flags, borrowed from the message. They may contain secrets. */
     size_t n_flags;
-    char digest[DC_SHA256_HEX]; /* equal for equal capabilities; does not show the flags */
+    /* For comparing capabilities without storing the mount flags. */
+    char digest[DC_SHA256_HEX];
 };
 
 /*
- * Check cap, which may be NULL, and say what it asks for. DC_BAD_INPUT for what is missing or
- * not supported; field is the message's field name.
+ * Validates and parses `cap`. Fails with DC_BAD_INPUT if it is NULL, incomplete or unsupported.
+ * `field` is its name in error messages.
  */
 int dc_cap_parse(const char *field, const Csi__V1__VolumeCapability *cap, struct dc_cap *ret,
                  struct dc_err *err);
 
-/* Check each; 0 of them is an error. *ret_wants_xfs: at least one asks for xfs. */
+/*
+ * Validates a non-empty list of capabilities. Sets `*ret_wants_xfs` if any of them requests
+ * XFS.
+ */
 int dc_caps_check(size_t n, Csi__V1__VolumeCapability *const *caps, bool *ret_wants_xfs,
                   struct dc_err *err);
 
-/* --- Which size a volume gets from a CapacityRange --- */
+/* --- Choosing a size from a CapacityRange --- */
 
-/* Source: CSI spec v1.12.0, "CapacityRange". */
+/* The size of a volume. See CSI spec v1.12.0, "CapacityRange". */
 
 struct dc_capacity {
-    uint64_t size;     /* bytes of the image: whole sectors            */
-    uint64_t capacity; /* bytes as told; less than a sector below size */
+    uint64_t size;     /* Image size in bytes, a multiple of the sector size. */
+    uint64_t capacity; /* Reported size in bytes, less than one sector below `size`. */
 };
 
 /*
- * What is asked for (1 GiB when nothing is), but at least min_bytes, rounded up to 1 MiB, or
- * less far where the limit forbids it. range may be NULL. DC_BAD_INPUT for a range that is none,
- * DC_NO_SPACE for one that cannot be met.
+ * Chooses the requested size (default 1 GiB), or `min_bytes` if that is more. Rounds up to 1
+ * MiB, or more finely if the limit requires. `range` may be NULL. Fails with DC_BAD_INPUT if
+ * the range is invalid, and DC_NO_SPACE if it cannot be met.
  */
 int dc_capacity_choose(const Csi__V1__CapacityRange *range, uint64_t min_bytes,
                        struct dc_capacity *ret, struct dc_err *err);
 
 /*
- * The size of a volume of `have` bytes that is to grow to range; as it is when that is enough.
- * DC_NO_SPACE also where it would have to shrink.
+ * Chooses the size after expansion, which is `have` if that already suffices. Fails with
+ * DC_NO_SPACE if the range cannot be met or would shrink the volume.
  */
 int dc_capacity_grow(const Csi__V1__CapacityRange *range, struct dc_capacity have,
                      struct dc_capacity *ret, struct dc_err *err);
 
-/* Whether a volume that there is satisfies range, which may be NULL. */
+/* Returns true if `capacity` is within `range`, or if `range` is NULL. */
 bool dc_capacity_fits(const Csi__V1__CapacityRange *range, uint64_t capacity);

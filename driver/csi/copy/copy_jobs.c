@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/copy/copy_jobs.c - images that are made from others, in threads of their own. */
+/*
+ * csi/copy/copy_jobs.c - background jobs that copy images for snapshots, clones and restores.
+ */
 #include "csi/copy/copy_jobs.h"
 
 #include <signal.h>
@@ -10,11 +12,11 @@
 #include "csi/copy/snapshot_copy.h"
 #include "decant/log.h"
 
-/* csi-provisioner and csi-snapshotter pause for at most 5 minutes between two tries. */
+/* Twice the longest retry interval of csi-provisioner and csi-snapshotter. */
 #define LINGER_NS (10ull * 60 * DC_NS_PER_S)
-/* How often a waiting call looks whether its caller is still there. */
+/* How often a waiting call checks whether it was cancelled. */
 #define LOOK_NS (50ull * 1000 * 1000)
-/* The same of the calls that wait for their turn, which are many. */
+/* Queued calls check for cancellation less often, because there can be many. */
 #define LOOK_QUEUED_NS (10 * LOOK_NS)
 
 enum state { RUNNING, READY, FAILED };
@@ -26,10 +28,10 @@ struct dc_copy {
     char id[DC_VOLUME_ID];
     char *args;
     enum state state;
-    bool waited;      /* a call waits for it                                          */
-    bool taken;       /* a call has the result: ID.new is no business of ours any more */
-    bool drop;        /* to be undone                                                 */
-    uint64_t left_ns; /* when the last call went away, or it was ready           */
+    bool waited;      /* A call is waiting for the result. */
+    bool taken;       /* A call has claimed the result and owns ID.new. */
+    bool drop;        /* The copy should be discarded. */
+    uint64_t left_ns; /* When the copy finished or the last call stopped waiting. */
     struct dc_err err;
 };
 
@@ -89,7 +91,10 @@ static void unlink_copy(struct dc_copy_jobs *c, const struct dc_copy *copy)
     *at = copy->next;
 }
 
-/* Wait for a call that takes the result; false when none comes. With the lock held. */
+/*
+ * Waits for a call to claim the result. Returns false if the copy is abandoned. Requires the
+ * monitor.
+ */
 static bool await_taker(struct dc_copy_jobs *c, const struct dc_copy *copy)
 {
     while (!copy->taken && !is_abandoned(copy))
@@ -114,7 +119,7 @@ static void *copy_thread(void *arg)
     copy->left_ns = dc_clock_ns();
     c->running--;
     dc_monitor_wake_all(&c->monitor);
-    /* A failure is told to the call that waits; a later one tries again by itself. */
+    /* Keep a failure only for a call that is waiting. A later call starts a new copy. */
     bool taken = rc == 0 || copy->waited ? await_taker(c, copy) : true;
     dc_monitor_unlock(&c->monitor);
 
@@ -124,14 +129,17 @@ static void *copy_thread(void *arg)
     }
     dc_monitor_lock(&c->monitor);
     unlink_copy(c, copy);
-    /* Freed before the lock is left: dc_copy_jobs_done() may be all that waits for it. */
+    /*
+     * Free it under the lock, because dc_copy_jobs_done() may return as soon as that is
+     * released.
+     */
     copy_free(copy);
     dc_monitor_wake_all(&c->monitor);
     dc_monitor_unlock(&c->monitor);
     return NULL;
 }
 
-/* --- The calls --- */
+/* --- The RPC side --- */
 
 static struct dc_copy *find_copy(struct dc_copy_jobs *c, const char *id)
 {
@@ -148,7 +156,7 @@ static void copy_free_at(struct dc_copy **copy)
         copy_free(*copy);
 }
 
-/* A thread of its own that no signal of the process goes to. */
+/* Starts the copy's thread with all signals blocked. */
 static int start_copy_thread(struct dc_copy *copy, struct dc_err *err)
 {
     sigset_t all, old;
@@ -164,7 +172,7 @@ static int start_copy_thread(struct dc_copy *copy, struct dc_err *err)
     return 0;
 }
 
-/* With the lock held. */
+/* The caller holds `c->monitor`. */
 static int start_copy(struct dc_copy_jobs *c, const struct dc_copy_plan *plan,
                       struct dc_copy **ret, struct dc_err *err)
 {
@@ -194,7 +202,7 @@ static int start_copy(struct dc_copy_jobs *c, const struct dc_copy_plan *plan,
     return 0;
 }
 
-/* Until the copy is there, or may be started. With the lock held. */
+/* Waits until the copy exists or a slot is free. The caller holds `c->monitor`. */
 static int await_turn(struct dc_copy_jobs *c, const char *id,
                       const struct dc_copy_caller *caller, struct dc_err *err)
 {
@@ -213,7 +221,7 @@ static int await_turn(struct dc_copy_jobs *c, const char *id,
                 : 0;
 }
 
-/* With the lock held. */
+/* Joins the copy with this ID, or starts it. The caller holds `c->monitor`. */
 static int join_copy(struct dc_copy_jobs *c, const struct dc_copy_plan *plan,
                      struct dc_copy **ret, struct dc_err *err)
 {
@@ -231,7 +239,7 @@ static int join_copy(struct dc_copy_jobs *c, const struct dc_copy_plan *plan,
     return 0;
 }
 
-/* Until it is ready or has failed. With the lock held. */
+/* Waits until the copy has finished or failed. The caller holds `c->monitor`. */
 static int await_end(struct dc_copy_jobs *c, struct dc_copy *copy,
                      const struct dc_copy_caller *caller, struct dc_err *err)
 {

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/copy/copy_jobs.h - images that are made from others, in threads of their own.
+ * csi/copy/copy_jobs.h - background jobs that copy images for snapshots, clones and restores.
  *
- *   begin ID.new for each, freeze the sources, reflink or copy, thaw, flush: then it is *ready*,
- *   and the call that waits for it gives it its record and its name (dc_object_dir_commit)
+ * A job creates ID.new for each image, freezes the sources, reflinks or copies them, thaws them
+ * and flushes. The waiting call then commits the result with dc_object_dir_commit().
  *
- * A copy can take longer than its caller's deadline. It then goes on for a while, and a repeated
- * call finds it; without one, nothing of it stays. A call that is gone has therefore made
- * nothing, and one that is repeated long enough succeeds.
+ * A copy may outlast the call's deadline. It then continues for a while, so that a retry can
+ * pick it up, and is otherwise discarded. An abandoned call therefore creates nothing, and a
+ * retried one eventually succeeds.
  *
- * Failures leave nothing: ID.new is erased, sources are thawed. Any thread.
+ * On failure, ID.new is removed and the sources are thawed. These functions are thread-safe.
  */
 #pragma once
 #include <stdbool.h>
@@ -20,66 +20,78 @@
 #include "csi/store/volume_lock.h"
 #include "decant/err.h"
 
-/* At once. More calls wait for their turn: to be refused costs csi-provisioner up to 5 minutes. */
+/*
+ * Concurrent copies. Further calls wait, because an error makes csi-provisioner back off for up
+ * to 5 minutes.
+ */
 #define DC_COPY_JOBS_MAX 8
-/* csi-provisioner makes 100 calls at once. With these, fewer than the server's workers. */
+/*
+ * Maximum waiting calls, matching csi-provisioner's concurrency. Together with
+ * DC_COPY_JOBS_MAX, it must stay below the number of server workers.
+ */
 #define DC_COPY_JOBS_QUEUE 100
 
 struct dc_copy_jobs {
-    struct dc_monitor
-        monitor; /* guards all below; taken before a dc_volume_locks's, never after it */
+    /* Protects the fields below. Taken before the lock in struct dc_volume_locks. */
+    struct dc_monitor monitor;
     struct dc_copy *first;
-    unsigned running;   /* that are not ready yet                             */
-    unsigned queued;    /* calls that wait until fewer do                     */
-    uint64_t linger_ns; /* how long a copy goes on, or stays, without a caller */
+    unsigned running;   /* Number of copies in progress. */
+    unsigned queued;    /* Number of calls waiting to start a copy. */
+    uint64_t linger_ns; /* How long a copy is kept while no call waits for it. */
     bool stopping;
 };
 
 void dc_copy_jobs_init(struct dc_copy_jobs *c);
-/* Stop all, wait for them, undo what no call has taken. No call may be running. */
+/* Stops all copies, waits for them and discards unclaimed results. No call may be running. */
 void dc_copy_jobs_done(struct dc_copy_jobs *c);
 
-/* One new image. Source is a volume's id or a snapshot's; a volume is held until it is copied. */
+/*
+ * One image to create. `source` is a volume or snapshot ID. A volume is locked while it is
+ * copied.
+ */
 struct dc_copy_item {
     const struct dc_object_dir *objects;
     char id[DC_VOLUME_ID];
     char source[DC_VOLUME_ID];
-    uint64_t size; /* bytes of the new image, at least the source's */
+    uint64_t size; /* Size of the new image, at least that of the source. */
 };
 
 struct dc_copy_plan {
     const struct dc_store *store;
     struct dc_volume_locks *locks;
-    const char *id;   /* of the whole: a repeated call with it finds the copy      */
-    const char *args; /* what else a repeated call must have in common; any text   */
+    const char *id;   /* Key under which a retried call finds the job. */
+    const char *args; /* Arbitrary text that a retried call must match. */
     const struct dc_copy_item *items;
-    size_t n; /* all of one moment */
+    size_t n; /* Number of items, all copied at the same point in time. */
 };
 
-/* What a source was at that moment. */
+/* Metadata of a source at the time of the copy. */
 struct dc_copied {
     uint64_t size, capacity;
     char fs[8], formatting[8];
     char pool[DC_POOL_SIZE];
 };
 
-/* The call that waits. */
+/* Tells whether the waiting RPC has been cancelled. */
 struct dc_copy_caller {
     bool (*gone)(const void *arg);
     const void *arg;
 };
 
 /*
- * Make the images, or find them in the making, and wait until all are ready to be committed,
- * which is then up to the caller (or dc_object_dir_abandon). The plan is copied. ret has room for
- * plan->n; *ret_taken_ns is the moment they are of, since 1970. The caller holds plan->id.
+ * Starts or joins a copy, and waits until all images are ready. The caller must hold the lock
+ * on `plan->id`, and then commit or abandon the images. `plan` is copied. `ret` must have
+ * `plan->n` entries. `*ret_taken_ns` is the Unix time of the copy.
  *
- * DC_CANCELLED: the caller is gone. DC_BUSY: a source is in use by another call, or too many copies
- * run. DC_EXISTS: being made from something else. DC_PRECONDITION: a live volume, and no reflinks.
+ * Errors:
+ *   DC_CANCELLED     the RPC was cancelled
+ *   DC_BUSY          another call has locked a source, or too many copies are queued
+ *   DC_EXISTS        a copy with this ID has different arguments
+ *   DC_PRECONDITION  a source is in use as a block device, and reflinks are unavailable
  */
 int dc_copy_jobs_run(struct dc_copy_jobs *c, const struct dc_copy_plan *plan,
                      const struct dc_copy_caller *caller, struct dc_copied *ret,
                      int64_t *ret_taken_ns, struct dc_err *err);
 
-/* End the copy of that id that no call waits for, if there is one: it undoes itself. */
+/* Discards the copy with this ID, if there is one and no call is waiting for it. */
 void dc_copy_jobs_drop(struct dc_copy_jobs *c, const char *id);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/copy/freeze.c - a volume that stands still on disk, so that its image can be taken. */
+/*
+ * csi/copy/freeze.c - flushes and freezes a volume, so that its image can be copied
+ * consistently.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
@@ -15,7 +18,9 @@
 
 #define MARK "frozen"
 
-/* A pod writes to a block volume's device, whenever it likes. */
+/*
+ * Returns true if the volume is published as a writable block device, which cannot be frozen.
+ */
 static bool is_live(const struct dc_locations *p)
 {
     for (size_t i = 0; i < p->n; i++)
@@ -24,7 +29,7 @@ static bool is_live(const struct dc_locations *p)
     return false;
 }
 
-/* The file system that is mounted from the device, at the place where we have staged it. */
+/* Opens the staging path if it is mounted from `rdev`. Otherwise leaves `*ret` unchanged. */
 static int open_mount(const struct dc_locations *p, dev_t rdev, int *ret, struct dc_err *err)
 {
     struct stat st;
@@ -33,7 +38,7 @@ static int open_mount(const struct dc_locations *p, dev_t rdev, int *ret, struct
         return 0;
     dc_autoclose int fd = open(p->staged.path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0 && (errno == ENOENT || errno == ENOTDIR))
-        return 0; /* the record has outlived it */
+        return 0; /* The record is stale. */
     if (fd < 0 || fstat(fd, &st) != 0)
         return dc_fail(err, DC_DEVICE, errno, "open %s", p->staged.path);
     if (st.st_dev == rdev)
@@ -59,7 +64,7 @@ static int open_uses(struct dc_freeze *s, struct dc_err *err)
     return open_mount(&p, lo.rdev, &s->mount, err);
 }
 
-/* The order of the layers: file system, its device, the image below. */
+/* Flushes from the top down: file system, loop device, image file. */
 static int flush_volume(const struct dc_freeze *s, struct dc_err *err)
 {
     if ((s->mount >= 0 && !s->frozen && syncfs(s->mount) != 0) ||
@@ -83,7 +88,10 @@ int dc_freeze_open(const struct dc_store *store, const char *id, struct dc_freez
     return 0;
 }
 
-/* The mark is for a driver that starts after this one was killed; a reboot thaws anyway. */
+/*
+ * Creates the marker that tells a restarted driver to thaw. It needs no fsync, because a reboot
+ * thaws anyway.
+ */
 static int set_mark(const struct dc_freeze *s, struct dc_err *err)
 {
     dc_autoclose int dir = -1;
@@ -117,7 +125,11 @@ int dc_freeze_begin(struct dc_freeze *s, struct dc_err *err)
         if (ioctl(s->mount, FIFREEZE, 0) != 0) {
             int sys = errno;
 
-            (void)clear_mark(s, &ignored); /* a mark too many thaws what is not frozen */
+            /*
+             * A leftover marker only causes an unnecessary thaw. Note that this also removes
+             * the marker of a concurrent copy that has frozen the volume.
+             */
+            (void)clear_mark(s, &ignored);
             return dc_fail(err, sys == EBUSY ? DC_BUSY : DC_DEVICE, sys,
                            "freeze the file system of volume %s%s", s->id,
                            sys == EBUSY ? ": it is frozen already, repeat when it is thawed"
@@ -128,12 +140,13 @@ int dc_freeze_begin(struct dc_freeze *s, struct dc_err *err)
     return flush_volume(s, err);
 }
 
-/* Not frozen is fine. */
+/* Does nothing if the volume is not frozen. */
 static int thaw_volume(struct dc_freeze *s, struct dc_err *err)
 {
     if (!s->frozen)
         return 0;
-    if (ioctl(s->mount, FITHAW, 0) != 0 && errno != EINVAL) /* EINVAL: it is not frozen */
+    /* EINVAL means that it is already thawed. */
+    if (ioctl(s->mount, FITHAW, 0) != 0 && errno != EINVAL)
         return dc_fail(err, DC_DEVICE, errno, "thaw the file system of volume %s", s->id);
     s->frozen = false;
     return clear_mark(s, err);
@@ -177,7 +190,7 @@ static int recover_frozen(const struct dc_store *store, const char *id, struct d
     if (!marked)
         return 0;
     (void)snprintf(s.id, sizeof s.id, "%s", id);
-    /* Not dc_freeze_open(): that flushes, which a frozen file system may not come back from. */
+    /* Avoid dc_freeze_open(), whose flush could block forever on a frozen file system. */
     int rc = dc_store_image(store, id, &s.image, err);
     if (rc == 0)
         rc = open_uses(&s, err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/copy/reflink.c - the bytes of one image as another one's: shared, or copied with its holes. */
+/* csi/copy/reflink.c - duplicates an image by reflink or sparse copy. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
@@ -12,9 +12,9 @@
 #include "csi/copy/snapshot_copy.h"
 #include "decant/cleanup.h"
 
-/* Between two looks at the watch; at 100 MB/s a sixth of a second. */
+/* Bytes between cancellation checks: a sixth of a second at 100 MB/s. */
 #define STEP (16 * DC_MIB)
-/* For file systems without copy_file_range(2). */
+/* Buffer size for file systems without copy_file_range(2). */
 #define BUFFER (256 * DC_KIB)
 
 int dc_copy_reflink(int src, int dst, bool *ret_done, struct dc_err *err)
@@ -24,12 +24,12 @@ int dc_copy_reflink(int src, int dst, bool *ret_done, struct dc_err *err)
         return 0;
     }
     switch (errno) {
-    case EOPNOTSUPP: /* ext4, tmpfs; xfs made with reflink=0 */
+    case EOPNOTSUPP: /* ext4, tmpfs, or XFS with reflink=0. */
     case ENOTTY:
-    case EINVAL: /* xfs with a real-time part */
+    case EINVAL: /* XFS with a realtime section. */
     case EXDEV:
     case ENOSYS:
-    case EPERM: /* a seccomp profile */
+    case EPERM: /* Blocked by a seccomp profile. */
         *ret_done = false;
         return 0;
     default:
@@ -37,7 +37,7 @@ int dc_copy_reflink(int src, int dst, bool *ret_done, struct dc_err *err)
     }
 }
 
-/* What copy_file_range(2) answers, by hand. */
+/* Emulates copy_file_range(2) with a read and a write. */
 static ssize_t through_memory(int src, int dst, uint64_t off, size_t len)
 {
     dc_autofree char *buf = malloc(BUFFER);
@@ -63,7 +63,7 @@ static ssize_t copy_some(int src, int dst, uint64_t off, size_t len)
     return n;
 }
 
-/* [off, end) is data. */
+/* Copies the data extent [off, end). */
 static int copy_data(int src, int dst, uint64_t off, uint64_t end,
                      const struct dc_copy_watch *watch, struct dc_err *err)
 {
@@ -81,7 +81,7 @@ static int copy_data(int src, int dst, uint64_t off, uint64_t end,
         if (n == 0)
             return dc_fail(err, DC_CORRUPT, 0, "an image ends at byte %llu, in mid-copy",
                            (unsigned long long)off);
-        /* Start to write it out, so that the flush at the end has little left to do. */
+        /* Start writeback early, to shorten the final flush. */
         (void)sync_file_range(dst, (off_t)off, n, SYNC_FILE_RANGE_WRITE);
         off += (uint64_t)n;
     }
@@ -96,7 +96,7 @@ int dc_copy_sparse(int src, int dst, uint64_t size, const struct dc_copy_watch *
     while (off < size) {
         off_t data = lseek(src, (off_t)off, SEEK_DATA);
         if (data < 0 && errno == ENXIO)
-            return 0; /* a hole to the end */
+            return 0; /* The rest of the file is a hole. */
         off_t hole = data < 0 ? -1 : lseek(src, data, SEEK_HOLE);
         if (hole < 0)
             return dc_fail(err, DC_DEVICE, errno, "look for data in an image");

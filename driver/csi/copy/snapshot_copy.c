@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/copy/snapshot_copy.c - the work of one copy: new images that are all of one moment. */
+/* csi/copy/snapshot_copy.c - copies one or more images at a single point in time. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -21,7 +21,7 @@ static bool of_volume(const struct dc_image_copy *p)
     return dc_volume_id_ok(p->item.source);
 }
 
-/* The sources are nobody's concern any more. */
+/* Thaws, closes and unlocks all sources. */
 static void release_sources(struct dc_snapshot_copy *t)
 {
     for (size_t i = 0; i < t->n; i++) {
@@ -79,7 +79,7 @@ void dc_snapshot_copy_undo(struct dc_snapshot_copy *t)
     }
 }
 
-/* The record is read while the volume is held: it goes with the bytes. */
+/* Reads the record under the volume lock, so that it matches the copied data. */
 static int open_volume(const struct dc_snapshot_copy *t, struct dc_image_copy *p,
                        struct dc_err *err)
 {
@@ -127,7 +127,7 @@ static int open_part(const struct dc_snapshot_copy *t, struct dc_image_copy *p,
     return dc_object_dir_make_image(p->dir, &p->image, err);
 }
 
-/* Two that are being written to have no moment in common. */
+/* Allows at most one block device in use, because two cannot be copied at the same instant. */
 static int check_live(const struct dc_snapshot_copy *t, struct dc_err *err)
 {
     const struct dc_image_copy *live = NULL;
@@ -145,7 +145,10 @@ static int check_live(const struct dc_snapshot_copy *t, struct dc_err *err)
     return 0;
 }
 
-/* What a copy without a reflink needs: nobody who writes, and room. */
+/*
+ * Checks that sources that were not reflinked have no writer, and that there is space to copy
+ * them.
+ */
 static int check_copy(const struct dc_snapshot_copy *t, struct dc_err *err)
 {
     uint64_t need = 0;
@@ -170,7 +173,7 @@ static int check_copy(const struct dc_snapshot_copy *t, struct dc_err *err)
     return need > 0 ? dc_disk_space_check(t->store, need, err) : 0;
 }
 
-/* Freeze all before the first is taken. */
+/* Freezes all sources before any is copied, and records the time. */
 static int freeze_sources(struct dc_snapshot_copy *t, struct dc_err *err)
 {
     struct timespec now;
@@ -222,7 +225,7 @@ static int make_parts(struct dc_snapshot_copy *t, const struct dc_copy_watch *wa
     int rc = freeze_sources(t, err);
     if (rc == 0)
         rc = take_bytes(t, watch, err);
-    release_sources(t); /* before the flush: a frozen file system waits for no disk */
+    release_sources(t); /* Thaw before flushing the copies, to keep the freeze short. */
     for (size_t i = 0; i < t->n && rc == 0; i++)
         rc = finish_part(&t->parts[i], err);
     return rc;
@@ -238,7 +241,7 @@ int dc_snapshot_copy_run(struct dc_snapshot_copy *t, const struct dc_copy_watch 
     if (rc == 0)
         return 0;
     if (dc_store_alive(t->store, &lost) != 0)
-        *err = lost; /* whatever went wrong on the way, this is why */
+        *err = lost; /* A missing data directory is the root cause. */
     if (err->kind == DC_EXHAUSTED)
         dc_disk_space_wrap(t->store, err);
     return -1;

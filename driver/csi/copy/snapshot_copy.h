@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/copy/snapshot_copy.h - the work of one copy: new images that are all of one moment.
+ * csi/copy/snapshot_copy.h - copies one or more images at a single point in time.
  *
- *   idle      nobody writes: the image is flushed
- *   mounted   the file system on it is frozen (ioctl_fifreeze), which flushes it
- *   live      a pod has the device: what it has written is flushed, and it goes on writing
+ * Each source volume is prepared according to its state:
+ *   idle      the image is flushed
+ *   mounted   the file system is frozen with FIFREEZE, which flushes it
+ *   live      a pod has the block device: it is flushed, but writes continue
  *
- * A live volume can be taken only by what is atomic in itself (a reflink).
+ * A live volume can only be copied by reflink, which is atomic.
  *
- * A freeze is marked in volumes/ID/frozen before it is made, and the mark goes after the thaw: a
- * driver that starts again thaws what a killed one left (dc_freeze_recover). The caller holds the
- * volume (csi/store/volume_lock.h), shared is enough, until dc_freeze_done().
+ * The marker volumes/ID/frozen is created before a freeze and removed after the thaw, so that
+ * dc_freeze_recover() can thaw after a crash. The caller holds at least a shared volume lock
+ * (csi/store/volume_lock.h) until dc_freeze_done().
  */
 #pragma once
 #include <stdbool.h>
@@ -21,71 +22,77 @@
 #include "decant/cleanup.h"
 #include "decant/err.h"
 
-/* --- freeze.c: a volume that does not change on disk, so that its image can be copied --- */
+/* --- freeze.c: flushing and freezing a volume --- */
 
 struct dc_freeze {
     const struct dc_store *store;
     char id[DC_VOLUME_ID];
-    int image;  /* the image file                                */
-    int device; /* its writable loop device, -1 when it has none */
-    int mount;  /* the mounted file system, -1 when there's none */
+    int image;  /* Descriptor of the image file. */
+    int device; /* Descriptor of the writable loop device, or -1. */
+    int mount;  /* Descriptor of the mounted file system, or -1. */
     bool live;
     bool frozen;
 };
 
-/* Look at the volume and flush what it has in caches; nothing is frozen yet. */
+/* Opens the volume's image, device and mount, and flushes them. Does not freeze anything. */
 int dc_freeze_open(const struct dc_store *store, const char *id, struct dc_freeze *ret,
                    struct dc_err *err);
-/* Flush, and freeze a mounted file system. DC_BUSY when somebody else has frozen it. */
+/*
+ * Freezes the file system if it is mounted, and flushes. Fails with DC_BUSY if it is already
+ * frozen.
+ */
 int dc_freeze_begin(struct dc_freeze *s, struct dc_err *err);
-/* Thaw and close; a failed thaw is logged. NULL image (-1) and a second call are fine. */
+/* Thaws the volume and closes its descriptors. A failed thaw is logged. Safe to call twice. */
 void dc_freeze_done(struct dc_freeze *s);
 
-/* Thaw what a killed driver left frozen. What fails is logged. */
+/*
+ * Thaws the volumes that a killed driver left frozen. Errors for single volumes are only
+ * logged.
+ */
 int dc_freeze_recover(const struct dc_store *store, struct dc_err *err);
 
-/* --- reflink.c: the bytes of one image as another one's: shared, or copied with its holes --- */
+/* --- reflink.c: duplicating an image --- */
 
 /*
- * Reflink: ioctl_ficlone(2), on xfs (reflink=1) and btrfs. The kernel holds both files locked
- * meanwhile, so that the clone is of one moment even under a writer. Any thread.
+ * Reflinks use ioctl_ficlone(2), on XFS (reflink=1) and Btrfs. The kernel locks both files, so
+ * the clone is atomic even during writes. These functions are thread-safe.
  */
 
 /*
- * Make dst, which is empty, share all bytes of src. *ret_done is false where the file system
- * cannot; dst is then still empty.
+ * Reflinks all of `src` to the empty file `dst`. If that is unsupported, sets `*ret_done` to
+ * false and leaves `dst` empty.
  */
 int dc_copy_reflink(int src, int dst, bool *ret_done, struct dc_err *err);
 
-/* Whether to go on with a copy; asked every few megabytes. */
+/* Cancellation callback, polled every few megabytes. */
 struct dc_copy_watch {
     bool (*stop)(void *arg);
     void *arg;
 };
 
 /*
- * Copy the data of src below size to dst, which is empty; what is a hole in src is one in dst.
- * src must not change meanwhile. DC_CANCELLED when watch says to stop, DC_EXHAUSTED on a full
- * disk. Nothing is flushed.
+ * Copies the first `size` bytes of `src` to the empty file `dst`, preserving holes and without
+ * flushing. `src` must not change meanwhile. Fails with DC_CANCELLED, or DC_EXHAUSTED if the
+ * disk is full.
  */
 int dc_copy_sparse(int src, int dst, uint64_t size, const struct dc_copy_watch *watch,
                    struct dc_err *err);
 
-/* Bytes that the file takes on its disk. */
+/* Gets the number of bytes that the file occupies on disk. */
 int dc_copy_allocated(int fd, uint64_t *ret, struct dc_err *err);
 
-/* --- snapshot_copy.c: one copy of copy_jobs.h --- */
+/* --- snapshot_copy.c: the work of one copy job --- */
 
-/* Made in one thread, run in another; not both at once. */
+/* One image of a copy. Set up by one thread and then handed to another. */
 
 struct dc_image_copy {
     struct dc_copy_item item;
-    struct dc_volume_lock busy; /* holds a volume that is a source             */
-    struct dc_freeze freeze;    /* that volume                                 */
-    struct dc_copied was;       /* the source, as it is copied                 */
-    int source;                 /* image to copy from; the volume's, or its own */
-    int dir, image;             /* ID.new                                      */
-    bool shared;                /* by a reflink                                */
+    struct dc_volume_lock busy; /* Shared lock on the source, if that is a volume. */
+    struct dc_freeze freeze;    /* Used if the source is a volume. */
+    struct dc_copied was;       /* The source's metadata at the time of the copy. */
+    int source;     /* The source image. For a volume, `freeze` owns this descriptor. */
+    int dir, image; /* The ID.new directory and the image in it. */
+    bool shared;    /* The image was reflinked. */
 };
 
 struct dc_snapshot_copy {
@@ -95,12 +102,15 @@ struct dc_snapshot_copy {
     int64_t taken_ns;
 };
 
-/* Copies the plan and holds its volumes: DC_BUSY when one is in use by another call. */
+/*
+ * Copies the plan and locks its source volumes. Fails with DC_BUSY if another call is using
+ * one.
+ */
 int dc_snapshot_copy_init(struct dc_snapshot_copy *t, const struct dc_copy_plan *plan,
                           struct dc_err *err);
-/* Make ID.new for all. The sources are thawed and free again afterwards, whatever happened. */
+/* Creates ID.new for every image. Always thaws and unlocks the sources before returning. */
 int dc_snapshot_copy_run(struct dc_snapshot_copy *t, const struct dc_copy_watch *watch,
                          struct dc_err *err);
-/* Erase ID.new of all; what fails is left to the start-up sweep, and logged. */
+/* Removes every ID.new. Failures are logged, and cleaned up at the next start. */
 void dc_snapshot_copy_undo(struct dc_snapshot_copy *t);
 void dc_snapshot_copy_done(struct dc_snapshot_copy *t);

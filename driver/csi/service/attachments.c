@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/service/attachments.c - attaching a volume to a node. CSI spec v1.12.0,
- * "ControllerPublishVolume", "ControllerUnpublishVolume". Only with --attach-required.
+ * csi/service/attachments.c - ControllerPublishVolume and ControllerUnpublishVolume (CSI spec
+ * v1.12.0), enabled by --attach-required.
  *
- * There is nothing to attach: the bytes are on the node already. What a caller gets is a token,
- * without which the node service does not stage; so it is as strict as storage on a network.
+ * The data is already on the node, so attaching only issues a token that the node service
+ * requires. This makes the driver as strict as network storage.
  */
 #include <stdio.h>
 #include <string.h>
@@ -18,7 +18,7 @@
 
 #define autorelease DC_AUTO(dc_volume_lock_release)
 
-#define TOKEN_KEY "attachment" /* of publish_context */
+#define TOKEN_KEY "attachment" /* Key in publish_context. */
 
 static int check_claimed(const struct dc_csi_driver *d, struct dc_err *err)
 {
@@ -51,7 +51,9 @@ static int check_node_field(const char *node, bool required, struct dc_err *err)
     return 0;
 }
 
-/* One more volume on that node. Volumes that cannot be read do not count. */
+/*
+ * Checks that the node is below --max-volumes. Volumes with unreadable records are not counted.
+ */
 static int check_room(const struct dc_csi_driver *d, const char *node, struct dc_err *err)
 {
     dc_autoids struct dc_ids ids = {0};
@@ -76,7 +78,10 @@ static int check_room(const struct dc_csi_driver *d, const char *node, struct dc
     return 0;
 }
 
-/* CSI spec, ControllerPublishVolume, the table of errors: elsewhere, and not meant for two. */
+/*
+ * Rejects a second node unless both attachments use a multi-node mode. See the
+ * ControllerPublishVolume errors in the CSI spec.
+ */
 static int check_others(const struct dc_attachments *a, const struct dc_attachment *want,
                         const char *id, struct dc_err *err)
 {
@@ -106,7 +111,7 @@ static int attach_volume(struct dc_csi_driver *d, const struct dc_volume *v,
     const struct dc_attachment *old = dc_attachment_of(a, want->node);
     const char *id = v->id;
 
-    /* A cloud does not know the capability with which a disk was attached. */
+    /* Zonal volumes imitate cloud disks, which do not remember an attachment's capability. */
     if (old && (v->zone[0] || strcmp(old->cap, want->cap) == 0) &&
         old->readonly == want->readonly)
         return 0;
@@ -173,7 +178,10 @@ int dc_csi_controller_publish(void *service, struct dc_rpc_call *call,
         (struct dc_kvs){&token, 1}, &r->n_publish_context, &r->publish_context, err);
 }
 
-/* Whether detaching from node, or from all if that is "", concerns a node of this process. */
+/*
+ * Returns true if the detach affects a node that this process serves. An empty `node` means all
+ * nodes.
+ */
 static bool detaches_here(const struct dc_csi_driver *d, const struct dc_attachments *a,
                           const char *node)
 {
@@ -184,7 +192,9 @@ static bool detaches_here(const struct dc_csi_driver *d, const struct dc_attachm
     return false;
 }
 
-/* A volume that is staged here is in use here, whatever the caller has forgotten. */
+/*
+ * Removes an attachment. Fails if the volume is still staged or published on one of our nodes.
+ */
 static int detach_volume(struct dc_csi_driver *d, const char *id, const char *node,
                          struct dc_err *err)
 {
@@ -210,7 +220,7 @@ static int detach_volume(struct dc_csi_driver *d, const char *id, const char *no
     return 0;
 }
 
-/* A volume or a node that is not known is attached to nothing: that is what was asked for. */
+/* An unknown volume or node counts as already detached. */
 int dc_csi_controller_unpublish(void *service, struct dc_rpc_call *call,
                                 const ProtobufCMessage *msg, ProtobufCMessage *reply,
                                 struct dc_err *err)
@@ -235,7 +245,7 @@ int dc_csi_controller_unpublish(void *service, struct dc_rpc_call *call,
     return -1;
 }
 
-/* --- For the other services --- */
+/* --- Helpers for other calls --- */
 
 int dc_csi_check_attached(const struct dc_csi_node *node, const char *id, size_t n,
                           const void *publish_context, bool *ret_readonly, struct dc_err *err)
@@ -296,7 +306,7 @@ int dc_csi_attached_nodes(const struct dc_csi_driver *d, const char *id, size_t 
         return 0;
     if (dc_attachments_load(d->store, id, &a, &own) != 0) {
         if (own.kind == DC_NOT_FOUND)
-            return 0; /* deleted meanwhile */
+            return 0; /* The volume was deleted meanwhile. */
         *err = own;
         return -1;
     }

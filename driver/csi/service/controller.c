@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/service/controller.c - the controller service: its table, and the calls that list and expand volumes.
- *
- * CSI spec v1.12.0, "Controller Service RPC".
+ * csi/service/controller.c - the controller service's method table, and the calls that list and
+ * expand volumes. See CSI spec v1.12.0, "Controller Service RPC".
  */
 #include <stdio.h>
 #include <string.h>
@@ -36,7 +35,7 @@ static int confirm_capabilities(const Csi__V1__ValidateVolumeCapabilitiesRequest
     return 0;
 }
 
-/* The volume exists; what it cannot do is an answer, not an error. */
+/* An unsupported capability is reported in the response's message, not as a gRPC error. */
 static int validate_capabilities(void *service, struct dc_rpc_call *call,
                                  const ProtobufCMessage *msg, ProtobufCMessage *reply,
                                  struct dc_err *err)
@@ -74,7 +73,7 @@ static int get_capabilities(void *service, struct dc_rpc_call *call,
 #define RPC(name) CSI__V1__CONTROLLER_SERVICE_CAPABILITY__RPC__TYPE__##name
     static const struct {
         Csi__V1__ControllerServiceCapability__RPC__Type type;
-        bool attach; /* only with --attach-required */
+        bool attach; /* Advertised only with --attach-required. */
     } claims[] = {
         {RPC(CREATE_DELETE_VOLUME), false},
         {RPC(LIST_VOLUMES), false},
@@ -149,7 +148,7 @@ int dc_csi_condition_message(const struct dc_condition *condition,
     return dc_msg_text(&c->message, condition->text, err);
 }
 
-/* A volume of which not even the condition can be found out is a bad one. */
+/* Reports the volume as abnormal if the health check itself fails. */
 static int get_condition(const struct dc_csi_driver *d, const char *id,
                          Csi__V1__VolumeCondition **ret, struct dc_err *err)
 {
@@ -177,7 +176,7 @@ static int fill_entry(const struct dc_csi_driver *d, const struct dc_volume *v,
                                  &e->status->published_node_ids, err);
 }
 
-/* The volumes from `first` on, at most max (0: all); *r takes them. */
+/* Adds up to `max` volumes (0 for all) to `r`, starting at index `first`. */
 static int add_entries(const struct dc_csi_driver *d, const struct dc_ids *ids, size_t first,
                        size_t max, Csi__V1__ListVolumesResponse *r, struct dc_err *err)
 {
@@ -191,7 +190,7 @@ static int add_entries(const struct dc_csi_driver *d, const struct dc_ids *ids, 
         struct dc_volume v;
 
         if (dc_store_load(d->store, ids->id[i], &v, &own) != 0) {
-            if (own.kind != DC_NOT_FOUND) /* deleted meanwhile */
+            if (own.kind != DC_NOT_FOUND) /* A concurrent deletion needs no warning. */
                 dc_log_err(DC_LOG_WARN, "csi", "ignoring: a volume is not listed", &own, NULL);
             continue;
         }
@@ -205,7 +204,9 @@ static int add_entries(const struct dc_csi_driver *d, const struct dc_ids *ids, 
     return end < ids->n ? dc_msg_text(&r->next_token, ids->id[end], err) : 0;
 }
 
-/* A token is the id of the next volume; if that one is gone, what follows it. */
+/*
+ * The page token is the ID of the next volume. If that was deleted, listing continues after it.
+ */
 int dc_csi_list_volumes(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                         ProtobufCMessage *reply, struct dc_err *err)
 {
@@ -250,11 +251,14 @@ int dc_csi_get_volume(void *service, struct dc_rpc_call *call, const ProtobufCMe
                                  &r->status->published_node_ids, err);
 }
 
-/* Whether CreateVolume would make such a volume here. */
+/*
+ * Returns true if CreateVolume would accept this topology, these parameters and these
+ * capabilities.
+ */
 static bool could_make(const struct dc_csi_driver *d, const Csi__V1__GetCapacityRequest *req,
                        bool *ret_xfs)
 {
-    struct dc_err ignored = {0}; /* what cannot be made has a capacity of 0 */
+    struct dc_err ignored = {0}; /* Invalid requests just get a capacity of 0. */
     struct dc_parameters parameters;
 
     *ret_xfs = false;
@@ -266,7 +270,7 @@ static bool could_make(const struct dc_csi_driver *d, const Csi__V1__GetCapacity
                        &ignored) == 0;
 }
 
-/* Volumes are sparse, so that free space is a hint: more than it can be promised. */
+/* The result is only a hint: volumes are sparse, so the disk can be overcommitted. */
 int dc_csi_get_capacity(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                         ProtobufCMessage *reply, struct dc_err *err)
 {
@@ -320,6 +324,6 @@ int dc_csi_controller_expand(void *service, struct dc_rpc_call *call,
         dc_expand_image(d->store, req->volume_id, req->capacity_range, &capacity, err) != 0)
         return -1;
     r->capacity_bytes = (int64_t)capacity;
-    r->node_expansion_required = 1; /* a loop device does not see its file grow */
+    r->node_expansion_required = 1; /* A loop device does not notice that its file has grown. */
     return 0;
 }

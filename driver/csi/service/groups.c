@@ -13,7 +13,10 @@ static int by_text(const void *a, const void *b)
     return strcmp(a, b);
 }
 
-/* The sources in order, so that the same ones are the same in whichever order they come. */
+/*
+ * Validates the source volume IDs, and sorts them so that their order does not matter in a
+ * retry.
+ */
 static int read_sources(const Csi__V1__CreateVolumeGroupSnapshotRequest *req,
                         struct dc_group *g, struct dc_err *err)
 {
@@ -44,7 +47,7 @@ static int read_sources(const Csi__V1__CreateVolumeGroupSnapshotRequest *req,
     return 0;
 }
 
-/* What the copy needs, in memory that is too much for a stack. */
+/* Scratch space for a group snapshot, too large for the stack. */
 struct work {
     struct dc_copy_item items[DC_GROUP_MAX];
     struct dc_copied was[DC_GROUP_MAX];
@@ -134,7 +137,10 @@ static int find_or_take(struct dc_csi_driver *d, struct dc_rpc_call *call, struc
     return -1;
 }
 
-/* NULL in *ret is out of memory too; what was added is freed with the reply. */
+/*
+ * Builds the message at `ret`, which points into the reply. A partial result is freed with the
+ * reply.
+ */
 static int group_message(const struct dc_csi_driver *d, const struct dc_group *g,
                          Csi__V1__VolumeGroupSnapshot **ret, struct dc_err *err)
 {
@@ -188,7 +194,7 @@ static int create_group(void *service, struct dc_rpc_call *call, const ProtobufC
         d, &g, &((Csi__V1__CreateVolumeGroupSnapshotResponse *)reply)->group_snapshot, err);
 }
 
-/* The caller's list must be the group's, in whatever order; none at all is for unknown groups. */
+/* Checks that `ids` lists exactly the group's snapshots, in any order. */
 static int check_members(const struct dc_group *g, size_t n, char *const *ids,
                          struct dc_err *err)
 {

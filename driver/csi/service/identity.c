@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/service/identity.c - who the driver is: for its callers (CSI spec v1.12.0, "Identity Service RPC"), and for kubelet. */
+/*
+ * csi/service/identity.c - the identity service (CSI spec v1.12.0, "Identity Service RPC") and
+ * kubelet plugin registration.
+ */
 #include "base/num.h"
 #include "csi/driver.h"
 #include "decant/log.h"
@@ -19,7 +22,7 @@ static int get_plugin_info(void *service, struct dc_rpc_call *call, const Protob
     return dc_msg_text(&r->vendor_version, DECANT_VERSION, err);
 }
 
-/* There is room in the list. */
+/* `r->capabilities` must have room for another entry. */
 static int add_capability(Csi__V1__GetPluginCapabilitiesResponse *r,
                           const Csi__V1__PluginCapability *cap, struct dc_err *err)
 {
@@ -91,15 +94,15 @@ const struct dc_rpc_method dc_csi_identity_methods[] = {
 /* --- Registration with kubelet, without a sidecar --- */
 
 /*
- * Kubelet watches plugins_registry for sockets, asks each GetInfo, calls NodeGetInfo on the
- * endpoint that it was told, writes the CSINode object, and reports here how that went.
- * Source: k8s.io/kubelet v0.36.3, pkg/apis/pluginregistration/v1.
+ * Kubelet watches plugins_registry for sockets and calls GetInfo on each. It then calls
+ * NodeGetInfo on the returned endpoint, updates the CSINode and reports the result. See
+ * k8s.io/kubelet v0.36.3, pkg/apis/pluginregistration/v1.
  */
 
 static int get_info(void *service, struct dc_rpc_call *call, const ProtobufCMessage *req,
                     ProtobufCMessage *reply, struct dc_err *err)
 {
-    static const char *const versions[] = {"1.0.0"}; /* of CSI: the whole v1 series */
+    static const char *const versions[] = {"1.0.0"}; /* Covers all CSI 1.x versions. */
     const struct dc_csi_driver *d = service;
     Pluginregistration__PluginInfo *r = (Pluginregistration__PluginInfo *)reply;
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/service/network_disk.c - the rules of cloud disks and Longhorn, for testing clients.
+ * csi/service/network_disk.c - emulates the behaviour of cloud disks and Longhorn, for testing
+ * clients.
  *
- * Data is always copied at once. A slow snapshot or a background restore is a time in the record,
- * before which the object cannot be used.
+ * Data is always copied immediately. A slow snapshot or background restore is simulated by a
+ * timestamp before which the object cannot be used.
  */
 #include <string.h>
 

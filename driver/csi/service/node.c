@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/service/node.c - volumes on this node. CSI spec v1.12.0, "Node Service RPC". */
+/* csi/service/node.c - the node service. See CSI spec v1.12.0, "Node Service RPC". */
 #include "base/num.h"
 #include "csi/driver.h"
 #include "csi/request.h"
@@ -9,7 +9,9 @@
 
 #define autorelease DC_AUTO(dc_volume_lock_release)
 
-/* The maps that stage and publish both have, in two types of message. */
+/*
+ * True if a map is invalid. A macro, because stage and publish requests have different types.
+ */
 #define CHECK_MAPS(req, err)                                                                 \
     (dc_check_map_field("secrets", (req)->n_secrets, (req)->secrets, (err)) != 0 ||          \
      dc_check_map_field("publish_context", (req)->n_publish_context, (req)->publish_context, \
@@ -97,7 +99,8 @@ static int publish_volume(void *service, struct dc_rpc_call *call, const Protobu
         return -1;
     want.cap = &cap;
     want.no_recovery = d->no_recovery && req->readonly && !cap.block;
-    if (d->no_stage) /* kubelet may send a staging path, which nobody has staged at */
+    /* Ignore the staging path, which kubelet may send without having staged. */
+    if (d->no_stage)
         return dc_publish_unstaged(d->store, d->private, req->volume_id, req->target_path,
                                    &want, req->readonly != 0, err);
     return dc_publish_volume(d->store, req->volume_id, req->staging_target_path,
@@ -204,7 +207,7 @@ static int get_capabilities(void *service, struct dc_rpc_call *call,
 {
 #define RPC(name) CSI__V1__NODE_SERVICE_CAPABILITY__RPC__TYPE__##name
     static const Csi__V1__NodeServiceCapability__RPC__Type types[] = {
-        RPC(STAGE_UNSTAGE_VOLUME), /* first: it may be left out */
+        RPC(STAGE_UNSTAGE_VOLUME), /* Must be first, because --no-stage skips it. */
         RPC(GET_VOLUME_STATS),     RPC(EXPAND_VOLUME),
         RPC(VOLUME_CONDITION),     RPC(SINGLE_NODE_MULTI_WRITER),
     };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/service/service.h - the calls of the controller service, by what they are about. */
+/* csi/service/service.h - handlers and helpers of the controller service. */
 #pragma once
 #include "csi/driver.h"
 #include "csi/store/store.h"
@@ -8,7 +8,7 @@
 
 /* volumes.c */
 dc_rpc_unary_fn dc_csi_create_volume, dc_csi_delete_volume;
-/* NULL: out of memory. */
+/* Returns NULL if out of memory. */
 Csi__V1__Volume *dc_csi_volume_message(const struct dc_csi_driver *d,
                                        const struct dc_volume *v);
 
@@ -18,34 +18,51 @@ dc_rpc_unary_fn dc_csi_list_volumes, dc_csi_get_volume, dc_csi_get_capacity,
 
 /* attachments.c */
 dc_rpc_unary_fn dc_csi_controller_publish, dc_csi_controller_unpublish;
-/* 0 when no node has it, as far as this driver knows of nodes. */
+/*
+ * Fails with DC_PRECONDITION if the volume is attached to any node. Always succeeds without
+ * --attach-required.
+ */
 int dc_csi_check_detached(const struct dc_csi_driver *d, const char *id, struct dc_err *err);
-/* Ids of the nodes that have it, into a repeated string. */
+/* Stores the IDs of the nodes that the volume is attached to in a repeated string field. */
 int dc_csi_attached_nodes(const struct dc_csi_driver *d, const char *id, size_t *n, char ***ret,
                           struct dc_err *err);
 
 /* network_disk.c */
-/* When a delay that begins at this moment ends, since 1970. 0 if the volume has none. */
+/*
+ * Returns the Unix time in ms at which a delay starting at this moment ends, or 0 if it is not
+ * configured.
+ */
 int64_t dc_csi_delay_end(const struct dc_volume *v, enum dc_delay delay);
 int dc_csi_check_access_modes(const struct dc_volume *v, size_t n,
                               Csi__V1__VolumeCapability *const *caps, struct dc_err *err);
 int dc_csi_check_attachable(const struct dc_csi_driver *d, const struct dc_volume *v,
                             const char *node, struct dc_err *err);
-/* Check that the source of a new volume is ready and within reach, and set v->restored_ms. */
+/*
+ * Checks that a new volume's source is ready and in a usable zone, and sets `v->restored_ms`.
+ */
 int dc_csi_begin_restore(struct dc_csi_driver *d, struct dc_volume *v, struct dc_err *err);
-/* Before a volume or snapshot is deleted: destroy what cannot exist without it. */
+/*
+ * Call before deleting a volume or snapshot. Breaks unfinished restores from it and, with
+ * snapshotLifetime=volume, deletes its snapshots.
+ */
 int dc_csi_drop_dependents(const struct dc_csi_driver *d, const char *id, struct dc_err *err);
 
 /* snapshots.c */
 dc_rpc_unary_fn dc_csi_create_snapshot, dc_csi_delete_snapshot, dc_csi_get_snapshot,
     dc_csi_list_snapshots;
-/* NULL: out of memory. */
+/* Both return NULL if out of memory. */
 Csi__V1__Snapshot *dc_csi_snapshot_message(const struct dc_snapshot *s);
 Google__Protobuf__Timestamp *dc_csi_time_message(int64_t ns);
-/* There are none but the sidecar's own; n pairs of any map<string, string>. */
+/*
+ * Rejects all snapshot parameters except the sidecar's. `entries` is a protobuf map with `n`
+ * entries.
+ */
 int dc_csi_snapshot_parameters(size_t n, void *entries, struct dc_err *err);
-/* Whether the caller of a struct dc_rpc_call has gone, for dc_copy_jobs_run(). */
+/* Cancellation callback for dc_copy_jobs_run(). The argument is a struct dc_rpc_call. */
 bool dc_csi_call_gone(const void *call);
-/* The record of a volume of which a snapshot is to be taken. DC_UNSUPPORTED: its class has none. */
+/*
+ * Loads a volume and checks that it may be snapshotted. Fails with DC_UNSUPPORTED if its
+ * StorageClass disables snapshots, or DC_EXHAUSTED at its limit.
+ */
 int dc_csi_load_for_snapshot(const struct dc_csi_driver *d, const char *id,
                              struct dc_volume *ret, struct dc_err *err);

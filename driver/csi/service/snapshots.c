@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/service/snapshots.c - snapshots. CSI spec v1.12.0, "CreateSnapshot" and what follows it. */
+/*
+ * csi/service/snapshots.c - creates, deletes, gets and lists snapshots. See CSI spec v1.12.0.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -9,7 +11,7 @@
 #include "decant/log.h"
 #include "rpc/msg.h"
 
-/* Keys with this prefix are csi-snapshotter's: names of the objects it works for. */
+/* csi-snapshotter passes Kubernetes object names under this prefix. */
 #define SIDECAR_PREFIX "csi.storage.k8s.io/"
 
 bool dc_csi_call_gone(const void *call)
@@ -30,7 +32,7 @@ Google__Protobuf__Timestamp *dc_csi_time_message(int64_t ns)
 
 Csi__V1__Snapshot *dc_csi_snapshot_message(const struct dc_snapshot *s)
 {
-    struct dc_err ignored = {0}; /* it can only be memory */
+    struct dc_err ignored = {0}; /* The only possible error is DC_NO_MEMORY. */
     Csi__V1__Snapshot *m = dc_msg_new(&csi__v1__snapshot__descriptor);
 
     if (!m)
@@ -57,7 +59,7 @@ int dc_csi_snapshot_parameters(size_t n, void *entries, struct dc_err *err)
     return dc_check_map_field("parameters", n, entries, err);
 }
 
-/* The snapshots of a volume, and one for each volume that was restored from a deleted one. */
+/* Counts a volume's snapshots, plus each volume that was restored from a deleted one. */
 static uint64_t count_snapshots(const struct dc_csi_driver *d, const char *volume)
 {
     struct dc_ids snapshots = {0}, volumes = {0};
@@ -94,7 +96,7 @@ int dc_csi_load_for_snapshot(const struct dc_csi_driver *d, const char *id,
     return 0;
 }
 
-/* Take it, or find it in the making. */
+/* Takes the snapshot, or joins a copy that an earlier call started. */
 static int take_snapshot(struct dc_csi_driver *d, struct dc_rpc_call *call,
                          struct dc_snapshot *s, struct dc_err *err)
 {
@@ -127,8 +129,8 @@ static int take_snapshot(struct dc_csi_driver *d, struct dc_rpc_call *call,
     memcpy(s->fs, was.fs, sizeof s->fs);
     memcpy(s->formatting, was.formatting, sizeof s->formatting);
     if (dc_snapshot_commit(d->store, s, err) != 0) {
-        (void)dc_object_dir_abandon(item.objects, s->id,
-                                    &ignored); /* the first failure counts */
+        /* Report the original error. */
+        (void)dc_object_dir_abandon(item.objects, s->id, &ignored);
         return -1;
     }
     dc_log(DC_LOG_INFO, "csi", "snapshot taken", {"snapshot", s->id}, {"volume", s->volume},
@@ -224,7 +226,10 @@ int dc_csi_get_snapshot(void *service, struct dc_rpc_call *call, const ProtobufC
 
 /* --- Listing --- */
 
-/* Whether it is there and is asked for; one that cannot be read is logged and left out. */
+/*
+ * Loads a snapshot and returns true if it matches the request's filters. Logs and skips
+ * unreadable ones.
+ */
 static bool is_requested(const struct dc_csi_driver *d,
                          const Csi__V1__ListSnapshotsRequest *req, const char *id,
                          struct dc_snapshot *ret)
@@ -234,7 +239,7 @@ static bool is_requested(const struct dc_csi_driver *d,
     if (req->snapshot_id[0] != '\0' && strcmp(req->snapshot_id, id) != 0)
         return false;
     if (dc_snapshot_load(d->store, id, ret, &own) != 0) {
-        if (own.kind != DC_NOT_FOUND) /* deleted meanwhile */
+        if (own.kind != DC_NOT_FOUND) /* A concurrent deletion needs no warning. */
             dc_log_err(DC_LOG_WARN, "csi", "ignoring: a snapshot is not listed", &own, NULL);
         return false;
     }
@@ -254,7 +259,7 @@ static int add_entry(Csi__V1__ListSnapshotsResponse *r, const struct dc_snapshot
     return e->snapshot ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list snapshots");
 }
 
-/* Filters come before pages: a page is full unless it is the last one. */
+/* Filters before paginating, so that every page but the last is full. */
 static int add_entries(const struct dc_csi_driver *d, const Csi__V1__ListSnapshotsRequest *req,
                        const struct dc_ids *ids, Csi__V1__ListSnapshotsResponse *r,
                        struct dc_err *err)
@@ -277,7 +282,10 @@ static int add_entries(const struct dc_csi_driver *d, const Csi__V1__ListSnapsho
     return 0;
 }
 
-/* A token is the id of the next snapshot; if that one is gone, what follows it. */
+/*
+ * The page token is the ID of the next snapshot. If that was deleted, listing continues after
+ * it.
+ */
 int dc_csi_list_snapshots(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,
                           ProtobufCMessage *reply, struct dc_err *err)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/service/volumes.c - volumes come and go. CSI spec v1.12.0, "CreateVolume", "DeleteVolume". */
+/* csi/service/volumes.c - CreateVolume and DeleteVolume. See CSI spec v1.12.0. */
 #include <stdio.h>
 #include <string.h>
 
@@ -47,9 +47,9 @@ static int place_volume(const struct dc_csi_driver *d, const Csi__V1__TopologyRe
     return 0;
 }
 
-/* --- What a new volume starts with --- */
+/* --- Content sources --- */
 
-/* The id of the source, "" for none. */
+/* Validates the content source and stores its ID in `ret`, or "" if there is none. */
 static int check_source(const Csi__V1__VolumeContentSource *source, char ret[DC_VOLUME_ID],
                         struct dc_err *err)
 {
@@ -79,7 +79,7 @@ static int check_source(const Csi__V1__VolumeContentSource *source, char ret[DC_
     return 0;
 }
 
-/* What the source has now; it is read again when it is copied. */
+/* Reads the source's current metadata. The copy job reads it again later. */
 static int inspect_source(const struct dc_csi_driver *d, const char *id, struct dc_copied *ret,
                           struct dc_err *err)
 {
@@ -105,14 +105,14 @@ static int inspect_source(const struct dc_csi_driver *d, const char *id, struct 
     return 0;
 }
 
-/* As large as is asked for, but no smaller than the source, and of its size when it may be. */
+/* Chooses the requested size, or the source's size if that is larger. */
 static int choose_size(const Csi__V1__CapacityRange *asked, const struct dc_copied *source,
                        struct dc_capacity *ret, struct dc_err *err)
 {
     Csi__V1__CapacityRange range = CSI__V1__CAPACITY_RANGE__INIT;
 
     if (asked && (asked->required_bytes < 0 || asked->limit_bytes < 0))
-        return dc_capacity_choose(asked, 0, ret, err); /* which says what is wrong */
+        return dc_capacity_choose(asked, 0, ret, err); /* Produces the error message. */
     if (asked)
         range = *asked;
     if ((uint64_t)range.required_bytes < source->capacity)
@@ -135,7 +135,7 @@ static void note_parent(const struct dc_csi_driver *d, struct dc_volume *v)
         (void)snprintf(v->parameters.parent, sizeof v->parameters.parent, "%s", s.volume);
 }
 
-/* Make the volume from its source, or find it in the making. */
+/* Creates the volume from its source, or joins a copy that an earlier call started. */
 static int create_from(struct dc_csi_driver *d, struct dc_rpc_call *call, struct dc_volume *v,
                        struct dc_err *err)
 {
@@ -163,7 +163,7 @@ static int create_from(struct dc_csi_driver *d, struct dc_rpc_call *call, struct
     note_parent(d, v);
     if (dc_store_commit(d->store, v, err) == 0)
         return 0;
-    (void)dc_object_dir_abandon(item.objects, v->id, &ignored); /* the first failure counts */
+    (void)dc_object_dir_abandon(item.objects, v->id, &ignored); /* Report the original error. */
     return -1;
 }
 
@@ -221,7 +221,7 @@ static int create_volume(struct dc_csi_driver *d, struct dc_rpc_call *call,
     return 0;
 }
 
-/* Find the volume of that name, or make it. */
+/* Returns an existing volume with this name if it is compatible, or creates one. */
 static int find_or_create(struct dc_csi_driver *d, struct dc_rpc_call *call,
                           const Csi__V1__CreateVolumeRequest *req, bool xfs,
                           struct dc_volume *v, struct dc_err *err)
@@ -255,11 +255,11 @@ static Csi__V1__VolumeContentSource *source_message(const char *id)
         CSI__V1__VOLUME_CONTENT_SOURCE__VOLUME_SOURCE__INIT;
 
     if (dc_volume_id_ok(id)) {
-        volume.volume_id = (char *)(uintptr_t)id; /* only read */
+        volume.volume_id = (char *)(uintptr_t)id; /* protobuf-c only reads it. */
         source.type_case = CSI__V1__VOLUME_CONTENT_SOURCE__TYPE_VOLUME;
         source.volume = &volume;
     } else {
-        snapshot.snapshot_id = (char *)(uintptr_t)id; /* only read */
+        snapshot.snapshot_id = (char *)(uintptr_t)id; /* protobuf-c only reads it. */
         source.type_case = CSI__V1__VOLUME_CONTENT_SOURCE__TYPE_SNAPSHOT;
         source.snapshot = &snapshot;
     }
@@ -268,7 +268,7 @@ static Csi__V1__VolumeContentSource *source_message(const char *id)
 
 Csi__V1__Volume *dc_csi_volume_message(const struct dc_csi_driver *d, const struct dc_volume *v)
 {
-    struct dc_err ignored = {0}; /* it can only be memory */
+    struct dc_err ignored = {0}; /* The only possible error is DC_NO_MEMORY. */
     Csi__V1__Volume *m = dc_msg_new(&csi__v1__volume__descriptor);
 
     if (!m)
@@ -331,8 +331,9 @@ int dc_csi_delete_volume(void *service, struct dc_rpc_call *call, const Protobuf
     if (dc_check_text_field("volume_id", req->volume_id, err) != 0 ||
         dc_volume_lock_take(&d->locks, req->volume_id, &busy, err) != 0)
         return -1;
+    /* A damaged record must not prevent deletion. */
     if (dc_check_unused(d->store, req->volume_id, &used) != 0 && used.kind != DC_NOT_FOUND &&
-        used.kind != DC_CORRUPT) { /* a damaged record must not keep a volume for ever */
+        used.kind != DC_CORRUPT) {
         *err = used;
         return -1;
     }

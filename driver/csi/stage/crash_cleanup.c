@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/stage/crash_cleanup.c - what a crash left on this node, when the driver starts. */
+/* csi/stage/crash_cleanup.c - cleans up interrupted operations when the driver starts. */
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -11,7 +11,10 @@
 #include "csi/system/loop_device.h"
 #include "decant/log.h"
 
-/* An expansion that came as far as the image, while nobody can have used the new room. */
+/*
+ * Reverts an expansion that grew the image but not its record, unless a loop device may expose
+ * the new space.
+ */
 static int undo_expansion(const struct dc_session *session, struct dc_err *err)
 {
     struct dc_loop_device lo;
@@ -37,7 +40,7 @@ static int sweep_volume(struct dc_store *store, const char *private, const char 
     if (dc_session_init(&session, store, id, err) != 0 || undo_expansion(&session, err) != 0 ||
         dc_session_drop_stale(&session, err) != 0)
         return -1;
-    /* Staged by ourselves, for a target that was never made or is gone. */
+    /* Unstage an internally staged volume that has no targets. */
     if (session.locations.n == 0 && session.locations.staged.path &&
         strncmp(session.locations.staged.path, private, len) == 0 &&
         session.locations.staged.path[len] == '/')
@@ -45,7 +48,7 @@ static int sweep_volume(struct dc_store *store, const char *private, const char 
     return 0;
 }
 
-/* What is in use stays: it is a mount point. */
+/* Removes an internal staging directory. This fails harmlessly if it is still mounted. */
 static int remove_idle(void *arg, const char *name, struct dc_err *err)
 {
     const int *dir = arg;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/stage/expand.c - volumes that grow while they are used. */
+/* csi/stage/expand.c - online volume expansion. */
 #include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -36,7 +36,10 @@ int dc_expand_undo(int image, uint64_t size, struct dc_err *err)
     return 0;
 }
 
-/* The record last: what it says, the image has. */
+/*
+ * Grows the image before updating the record, so that the recorded size never exceeds the real
+ * one.
+ */
 static int grow_image(struct dc_store *store, struct dc_volume *v, int image,
                       struct dc_capacity to, struct dc_err *err)
 {
@@ -58,7 +61,8 @@ static int grow_image(struct dc_store *store, struct dc_volume *v, int image,
     grown.size = to.size;
     grown.capacity = to.capacity;
     if (dc_store_save(store, &grown, err) != 0) {
-        (void)dc_expand_undo(image, v->size, &ignored); /* else the start-up sweep does it */
+        /* If this fails, the next start retries. */
+        (void)dc_expand_undo(image, v->size, &ignored);
         return dc_wrap(err, "grow volume %s", v->id);
     }
     *v = grown;
@@ -85,7 +89,10 @@ int dc_expand_image(struct dc_store *store, const char *id, const Csi__V1__Capac
     return 0;
 }
 
-/* The place that path is, or DC_NOT_FOUND. A block volume's staging path has nothing mounted. */
+/*
+ * Finds the staging or target location at `path`, or fails with DC_NOT_FOUND. Nothing is
+ * mounted at a Block volume's staging path.
+ */
 static int find_place(struct dc_session *session, const char *path,
                       const struct dc_location **ret, struct dc_err *err)
 {
@@ -131,7 +138,7 @@ int dc_expand_at_path(struct dc_store *store, const char *id, const char *path,
     if (dc_loop_device_refresh(session.image, false, err) != 0 ||
         dc_loop_device_refresh(session.image, true, err) != 0)
         return -1;
-    /* Through the staging path: a target may be read-only where the file system is not. */
+    /* Use the staging path, because a target may be a read-only bind mount. */
     if (!place->block &&
         dc_grow_fs(session.locations.staged.path ? session.locations.staged.path : path,
                    session.v.fs, session.v.size, err) != 0)

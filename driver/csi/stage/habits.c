@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/stage/habits.c - gives a volume the content that those of other drivers can have. */
+/*
+ * csi/stage/habits.c - emulates other drivers' leftover data, shared directories and lossy
+ * clones.
+ */
 #include "csi/stage/habits.h"
 
 #include <errno.h>
@@ -43,7 +46,7 @@ static int remove_attributes(const char *path, const struct stat *st, int type, 
 
     (void)st, (void)type, (void)at;
     for (ssize_t i = 0; i < len; i += (ssize_t)strlen(names + i) + 1)
-        (void)lremovexattr(path, names + i); /* the labels of a security module stay */
+        (void)lremovexattr(path, names + i); /* Security labels cannot be removed. */
     return 0;
 }
 

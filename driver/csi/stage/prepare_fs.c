@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/stage/prepare_fs.c - makes the file system of a volume once, never over data, and grows it after a restore. */
+/*
+ * csi/stage/prepare_fs.c - formats an empty volume, and grows the file system of a restored
+ * one.
+ */
 #include "csi/stage/prepare_fs.h"
 
 #include <errno.h>
@@ -9,7 +12,10 @@
 
 #include "csi/system/filesystem.h"
 
-/* Find out what is on a volume of which nothing is recorded; v->fs stays "" for nothing. */
+/*
+ * Detects the file system of a volume that has none recorded. Leaves `v->fs` empty for a blank
+ * volume.
+ */
 static int detect_content(struct dc_volume *v, int image, struct dc_err *err)
 {
     enum dc_content content;
@@ -20,7 +26,7 @@ static int detect_content(struct dc_volume *v, int image, struct dc_err *err)
     case DC_CONTENT_EMPTY:
         return 0;
     case DC_CONTENT_EXT:
-        (void)snprintf(v->fs, sizeof v->fs, "ext4"); /* which mounts ext2 and ext3 too */
+        (void)snprintf(v->fs, sizeof v->fs, "ext4"); /* ext4 also mounts ext2 and ext3. */
         return 0;
     case DC_CONTENT_XFS:
         (void)snprintf(v->fs, sizeof v->fs, "xfs");
@@ -73,7 +79,7 @@ int dc_format_volume(struct dc_store *store, struct dc_volume *v, int image, con
 
 /* --- After a restore from a smaller volume --- */
 
-/* The record last: a crash before it repeats what is then done already. */
+/* Call after growing, so that a crash at worst repeats the resize. */
 static int clear_grow_mark(struct dc_store *store, struct dc_volume *v, struct dc_err *err)
 {
     struct dc_volume now = *v;

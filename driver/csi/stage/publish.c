@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/stage/publish.c - publish and unpublish: what the node service does, without its messages. */
+/* csi/stage/publish.c - publishes and unpublishes volumes for the node service. */
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -32,7 +32,7 @@ static int check_staging(const struct dc_session *session, const char *staging,
     return 0;
 }
 
-/* CSI spec, NodePublishVolume, the table of a second publish on one node. */
+/* Applies the CSI spec's rules for a second NodePublishVolume on the same node. */
 static int check_targets(const struct dc_session *session, const struct dc_location *want,
                          struct dc_err *err)
 {
@@ -55,7 +55,10 @@ static int check_targets(const struct dc_session *session, const struct dc_locat
     return 0;
 }
 
-/* What to bind: the device node, read-only ones of their own, or the staged directory. */
+/*
+ * Gets the source of the bind mount: the staging directory or a loop device. Read-only Block
+ * targets use a separate read-only device.
+ */
 static int find_source(struct dc_session *session, const struct dc_location *want, char *ret,
                        size_t size, dev_t *ret_dev, struct dc_err *err)
 {
@@ -118,7 +121,7 @@ static int bind_target(struct dc_session *session, const struct dc_location *wan
     return dc_mount_bind(source, want->path, want->readonly, err);
 }
 
-/* The target goes, but only what a target can be: an empty directory or an empty file. */
+/* Removes the target path, but only if it is an empty directory or file. */
 static int remove_target(const char *path, struct dc_err *err)
 {
     struct stat st;
@@ -138,7 +141,7 @@ static int remove_target(const char *path, struct dc_err *err)
     return 0;
 }
 
-/* A read-only device serves read-only targets alone. */
+/* Detaches the read-only loop device once no read-only target uses it. */
 static int drop_readonly_device(struct dc_session *session, struct dc_err *err)
 {
     for (size_t i = 0; i < session->locations.n; i++)
@@ -147,7 +150,10 @@ static int drop_readonly_device(struct dc_session *session, struct dc_err *err)
     return session->image < 0 ? 0 : dc_loop_device_detach(session->image, true, err);
 }
 
-/* On a full disk the record stays as it was: one target too many in it, which is seen later. */
+/*
+ * Removes the target from the record. A full disk is tolerated, because stale entries are
+ * dropped later.
+ */
 static int forget_target(struct dc_session *session, const char *target, struct dc_err *err)
 {
     struct dc_err own = {0};
@@ -170,7 +176,7 @@ static int leave_target(struct dc_session *session, const char *target, struct d
         return -1;
     struct dc_location *place = dc_locations_at(&session->locations, target);
     if (place)
-        place->readonly = false; /* needs the read-only device no more */
+        place->readonly = false; /* Lets drop_readonly_device() ignore this target. */
     if (drop_readonly_device(session, err) != 0)
         return -1;
     return place ? forget_target(session, target, err) : 0;
@@ -181,7 +187,8 @@ int dc_publish_volume(struct dc_store *store, const char *id, const char *stagin
                       struct dc_err *err)
 {
     dc_autosession struct dc_session session = {.image = -1};
-    struct dc_location want = {.path = (char *)(uintptr_t)target, /* copied */
+    /* dc_locations_add() copies the path. */
+    struct dc_location want = {.path = (char *)(uintptr_t)target,
                                .block = cap->block,
                                .readonly = readonly || cap->reader_only,
                                .many_targets = cap->many_targets};
@@ -202,8 +209,8 @@ int dc_publish_volume(struct dc_store *store, const char *id, const char *stagin
         return -1;
 
     if (bind_target(&session, &want, err) != 0) {
-        (void)leave_target(&session, target,
-                           &ignored); /* what stays, unpublish finds by the record */
+        /* If cleanup fails, the record lets NodeUnpublishVolume finish it. */
+        (void)leave_target(&session, target, &ignored);
         return -1;
     }
     if (is_new && want.readonly && !want.block && session.v.parameters.fails_read_only)
@@ -224,9 +231,9 @@ int dc_unpublish_volume(struct dc_store *store, const char *id, const char *targ
     return leave_target(&session, target, err);
 }
 
-/* --- Without a stage call before it: we stage where nobody else looks --- */
+/* --- Publishing without NodeStageVolume, through an internal staging path --- */
 
-/* private/ID. */
+/* Builds the volume's internal staging path, which the caller frees. */
 static int own_path(const char *private, const char *id, char **ret, struct dc_err *err)
 {
     char *path = dc_asprintf("%s/%s", private, id);
@@ -237,12 +244,12 @@ static int own_path(const char *private, const char *id, char **ret, struct dc_e
     return 0;
 }
 
-/* What there is of a volume, seen from its staging path of our own. */
+/* The state of a volume relative to its internal staging path. */
 struct look {
-    bool staged;             /* there              */
-    bool readonly;           /* so */
-    char cap[DC_SHA256_HEX]; /* with this          */
-    size_t n;                /* targets, anywhere  */
+    bool staged;             /* Staged at the internal path. */
+    bool readonly;           /* Staged read-only. */
+    char cap[DC_SHA256_HEX]; /* Digest of the capability used for staging. */
+    size_t n;                /* Number of published targets. */
 };
 
 static int read_staging(struct dc_store *store, const char *id, const char *path,
@@ -261,7 +268,7 @@ static int read_staging(struct dc_store *store, const char *id, const char *path
     return 0;
 }
 
-/* Without a target there is no reason to be staged at a path of our own. */
+/* Unstages the volume from its internal path if it has no targets left. */
 static int unstage_unused(struct dc_store *store, const char *id, const char *path,
                           struct dc_err *err)
 {
@@ -292,7 +299,7 @@ int dc_publish_unstaged(struct dc_store *store, const char *private, const char 
     if (now.n == 0 && now.staged && strcmp(now.cap, want->cap->digest) != 0 &&
         unstage_unused(store, id, path, err) != 0)
         return -1;
-    /* One device cannot be mounted in both ways. */
+    /* A device cannot be mounted read-write and with norecovery at the same time. */
     if (now.n > 0 && want->no_recovery && !now.readonly)
         return dc_fail(err, DC_PRECONDITION, 0, "volume %s is mounted for writing", id);
     if (mkdir(path, 0700) != 0 && errno != EEXIST)
@@ -301,9 +308,9 @@ int dc_publish_unstaged(struct dc_store *store, const char *private, const char 
     int rc = now.n == 0 ? dc_stage_volume(store, id, &own, err) : 0;
     if (rc == 0)
         rc = dc_publish_volume(store, id, path, target, want->cap, readonly, err);
+    /* If this fails, the next start cleans up. */
     if (rc != 0 && err->kind != DC_BUSY)
-        (void)unstage_unused(store, id, path,
-                             &ignored); /* the start-up sweep does what is left */
+        (void)unstage_unused(store, id, path, &ignored);
     return rc;
 }
 

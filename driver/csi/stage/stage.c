@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/stage/stage.c - stage and unstage: what the node service does, without its messages. */
+/* csi/stage/stage.c - stages and unstages volumes for the node service. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,7 +13,10 @@
 #include "csi/system/filesystem.h"
 #include "csi/system/loop_device.h"
 
-/* A volume is staged at one path. A record whose directory has gone is a leaving of the past. */
+/*
+ * Rejects staging at a second path or with another capability. A recorded path that has
+ * disappeared is stale and ignored.
+ */
 static int check_staged(const struct dc_session *session, const char *path,
                         const struct dc_cap *cap, struct dc_err *err)
 {
@@ -38,7 +41,7 @@ static int check_staged(const struct dc_session *session, const char *path,
     return 0;
 }
 
-/* Nothing can be made on a volume that must not be written. */
+/* Rejects an unformatted volume, which cannot be formatted while it is attached read-only. */
 static int check_filled(const struct dc_session *session, struct dc_err *err)
 {
     enum dc_content content = DC_CONTENT_OTHER;
@@ -78,7 +81,7 @@ static int stage_mount(struct dc_session *session, const struct dc_stage_request
         return dc_fail(err, DC_PRECONDITION, 0, "%s is a mount point of something else",
                        want->path);
     if (!info.mounted) {
-        /* A clone has its source's UUID, and the kernel mounts an xfs of the same one only if told so. */
+        /* XFS needs nouuid, because a clone has the same UUID as its source. */
         if ((writable && dc_grow_restored_device(session->store, &session->v, session->image,
                                                  lo->path, err) != 0) ||
             (strcmp(session->v.fs, "xfs") == 0 && add_option(opts, "nouuid", err) != 0) ||
@@ -107,7 +110,7 @@ static int check_image(const struct dc_session *session, struct dc_err *err)
     return 0;
 }
 
-/* All that can be known before anything is written down. */
+/* Runs the checks that are possible before the record is changed. */
 static int check_stage(struct dc_session *session, const struct dc_stage_request *want,
                        struct dc_err *err)
 {
@@ -130,7 +133,8 @@ int dc_stage_volume(struct dc_store *store, const char *id, const struct dc_stag
 {
     dc_autosession struct dc_session session = {.image = -1};
     const struct dc_cap *cap = want->cap;
-    struct dc_location place = {.path = (char *)(uintptr_t)want->path, /* copied */
+    /* dc_locations_stage() copies the path. */
+    struct dc_location place = {.path = (char *)(uintptr_t)want->path,
                                 .block = cap->block,
                                 .many_targets = cap->many_targets};
     struct dc_mount_opts opts = {0};
@@ -152,9 +156,9 @@ int dc_stage_volume(struct dc_store *store, const char *id, const struct dc_stag
     int rc = dc_loop_device_attach(session.image, id, false, &lo, err);
     if (rc == 0 && !cap->block)
         rc = stage_mount(&session, want, &opts, &lo, err);
+    /* If cleanup fails, the record lets NodeUnstageVolume finish it. */
     if (rc != 0 && session.locations.n == 0 && err->kind != DC_BUSY)
-        (void)dc_session_take_down(&session,
-                                   &ignored); /* what stays, unstage finds by the record */
+        (void)dc_session_take_down(&session, &ignored);
     return rc;
 }
 
@@ -166,7 +170,7 @@ int dc_unstage_volume(struct dc_store *store, const char *id, const char *path,
     if (dc_session_init_damaged(&session, store, id, err) != 0)
         return -1;
     if (session.locations.staged.path && strcmp(session.locations.staged.path, path) != 0)
-        return 0; /* not staged there */
+        return 0; /* The volume is not staged at this path. */
     if (dc_session_drop_stale(&session, err) != 0)
         return -1;
     if (session.locations.n > 0)

@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/stage/stage.h - what the node service does, without its messages.
+ * csi/stage/stage.h - the operations behind the node service.
  *
- *   stage     record, attach the loop device, [make the file system], [mount]
- *   publish   record, bind mount the device node or the staged directory
- *   unpublish unmount, remove the target, forget
- *   unstage   [unmount], detach the loop device, forget
+ *   stage      record, attach the loop device, [format], [mount]
+ *   publish    record, bind mount the device node or the staging directory
+ *   unpublish  unmount, remove the target, update the record
+ *   unstage    [unmount], detach the loop device, update the record
  *
- * Each brings the world to where it should be, from wherever a crash left it, and so can be
- * repeated. The caller holds the volume (csi/store/volume_lock.h).
+ * Each is idempotent and recovers from a crash at any step. The caller holds the volume lock
+ * (csi/store/volume_lock.h).
  *
- * Errors: DC_NOT_FOUND no such volume; DC_EXISTS at that path, but with other arguments;
- * DC_PRECONDITION wrong order, or in use elsewhere.
+ * Errors:
+ *   DC_NOT_FOUND     the volume does not exist
+ *   DC_EXISTS        it is already at that path with different arguments
+ *   DC_PRECONDITION  the calls are out of order, or it is in use elsewhere
  */
 #pragma once
 #include <stdbool.h>
@@ -23,11 +25,12 @@
 #include "proto/csi.pb-c.h"
 
 struct dc_stage_request {
-    const char *path; /* staging_target_path */
+    const char *path; /* The request's staging_target_path. */
     const struct dc_cap *cap;
-    bool readonly;          /* attached for reading only: nothing is ever written  */
-    bool no_recovery;       /* mounted read-only, and the journal is not replayed */
-    const char *default_fs; /* made on an empty volume when cap does not say which */
+    bool readonly;    /* The volume is attached read-only. */
+    bool no_recovery; /* Mount read-only, without replaying the journal. */
+    /* Used to format an empty volume if `cap` has no file system type. */
+    const char *default_fs;
 };
 int dc_stage_volume(struct dc_store *store, const char *id, const struct dc_stage_request *want,
                     struct dc_err *err);
@@ -41,9 +44,9 @@ int dc_unpublish_volume(struct dc_store *store, const char *id, const char *targ
                         struct dc_err *err);
 
 /*
- * For a driver without STAGE_UNSTAGE_VOLUME: the first target brings a staging path of our own
- * with it, private/ID, and the last one takes it away. unpublish also serves volumes that were
- * staged by their caller.
+ * Variants for a driver without STAGE_UNSTAGE_VOLUME. The first target stages the volume at
+ * `private`/ID, and the last one unstages it. dc_unpublish_unstaged() also handles normally
+ * staged volumes.
  */
 int dc_publish_unstaged(struct dc_store *store, const char *private, const char *id,
                         const char *target, const struct dc_stage_request *want, bool readonly,
@@ -51,72 +54,76 @@ int dc_publish_unstaged(struct dc_store *store, const char *private, const char 
 int dc_unpublish_unstaged(struct dc_store *store, const char *private, const char *id,
                           const char *target, struct dc_err *err);
 
-/* 0 when the volume may be deleted; DC_PRECONDITION, saying where it is in use. */
+/* Fails with DC_PRECONDITION if the volume is staged or published. */
 int dc_check_unused(struct dc_store *store, const char *id, struct dc_err *err);
 
-/* --- expand.c: volumes that grow while they are used --- */
+/* --- expand.c: online volume expansion --- */
 
 /*
- *   controller  image longer, then the record: a crash between them leaves zeros that nobody
- *               sees, which the start-up sweep cuts off again (csi/crash_cleanup.c)
- *   node        loop devices as large as the image, then the file system if it is mounted
+ * The controller extends the image and then updates the record. After a crash in between,
+ * crash_cleanup.c truncates the unused space. The node resizes the loop devices and then any
+ * mounted file system.
  *
- * Each can be repeated from wherever a crash left it. The caller holds the volume (csi/store/volume_lock.h).
+ * Both steps are idempotent. The caller holds the volume lock (csi/store/volume_lock.h).
  */
 
 /*
- * Grow the volume to range. *ret_capacity is what it has then. DC_NO_SPACE for a size that it
- * cannot have, DC_EXHAUSTED on a full disk.
+ * Grows the image to satisfy `range`, and returns its new capacity. Fails with DC_NO_SPACE for
+ * an impossible size, or DC_EXHAUSTED if the disk is full.
  */
 int dc_expand_image(struct dc_store *store, const char *id, const Csi__V1__CapacityRange *range,
                     uint64_t *ret_capacity, struct dc_err *err);
 
 /*
- * Make what is at path, where the volume is staged or published, as large as the volume.
- * DC_NOT_FOUND when it is not there; DC_NO_SPACE when range (NULL: any) is more than it has.
+ * Grows the device and file system at a staging or target path to the volume's size. Fails with
+ * DC_NOT_FOUND if the volume is not there, or DC_NO_SPACE if its size is outside the optional
+ * `range`.
  */
 int dc_expand_at_path(struct dc_store *store, const char *id, const char *path,
                       const Csi__V1__CapacityRange *range, uint64_t *ret_capacity,
                       struct dc_err *err);
 
-/* Cut off what an image has behind `size` bytes, if nothing was ever written there. */
+/* Truncates the image to `size`. Fails if there is data beyond that. */
 int dc_expand_undo(int image, uint64_t size, struct dc_err *err);
 
-/* --- volume_health.c: the room in a volume, and what is wrong with it. Changes nothing --- */
+/* --- volume_health.c: read-only usage and health checks --- */
 
-/* CSI spec v1.12.0, "VolumeCondition", "NodeGetVolumeStats". */
+/* See CSI spec v1.12.0, "VolumeCondition" and "NodeGetVolumeStats". */
 
 #define DC_CONDITION_TEXT 384
 
 struct dc_condition {
     bool abnormal;
-    char text[DC_CONDITION_TEXT]; /* what is wrong and what to do; never empty */
+    char text[DC_CONDITION_TEXT]; /* The condition and any remedy. Never empty. */
 };
 
 /*
- * An image that is missing or cut short, a loop device or mount that is gone below a user, a file
- * system that the kernel has stopped. What a call does meanwhile may be seen half done.
+ * Detects a missing or truncated image, a lost loop device or mount, and file system errors. It
+ * may observe the intermediate state of a concurrent call.
  */
 int dc_volume_health(struct dc_store *store, const char *id, struct dc_condition *ret,
                      struct dc_err *err);
 
-/* Room in a volume. Inodes are 0 for a block volume. */
+/* Space and inode usage. The inode counts are 0 for a Block volume. */
 struct dc_usage {
-    bool known; /* false: the condition says why */
+    bool known; /* If false, the volume condition explains why. */
     bool block;
-    uint64_t total, available, used; /* bytes */
+    uint64_t total, available, used; /* In bytes. */
     uint64_t inodes, inodes_available, inodes_used;
 };
-/* DC_NOT_FOUND when the volume is neither staged nor published at path. */
+/*
+ * Gets usage and condition. Fails with DC_NOT_FOUND unless the volume is staged or published at
+ * `path`.
+ */
 int dc_volume_usage(struct dc_store *store, const char *id, const char *path,
                     struct dc_usage *ret, struct dc_condition *ret_condition,
                     struct dc_err *err);
 
-/* --- crash_cleanup.c: what a crash left on this node, when the driver starts --- */
+/* --- crash_cleanup.c: cleanup at startup --- */
 
 /*
- * Before the first call, behind dc_store_open()'s own sweep: undo expansions that were cut in two,
- * take down what nobody uses below private (csi/stage/stage.h, dc_publish_unstaged). A volume that
- * cannot be swept is logged and left for its next call.
+ * Reverts interrupted expansions, and unstages unused volumes under `private` (see
+ * dc_publish_unstaged()). Call after dc_store_open() and before serving. Errors for single
+ * volumes are only logged.
  */
 int dc_clean_after_crash(struct dc_store *store, const char *private, struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/stage/volume_health.c - how a volume is: the room in it, and what is wrong with it. */
+/* csi/stage/volume_health.c - reports a volume's usage and condition. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -41,7 +41,7 @@ static void check_image(const struct dc_session *session, struct dc_condition *c
               (long long)st.st_size, (unsigned long long)session->v.size);
 }
 
-/* ext4 counts the errors that it has met: Documentation/ABI/testing/sysfs-fs-ext4. */
+/* Reads ext4's error counter. See Documentation/ABI/testing/sysfs-fs-ext4 in Linux. */
 static bool has_errors(dev_t dev)
 {
     char path[80], digits[24] = "";
@@ -55,7 +55,7 @@ static bool has_errors(dev_t dev)
     return dc_parse_u64(digits, &n) && n > 0;
 }
 
-/* A file system that was stopped fails, or says so in its options: by name or as "ro". */
+/* Detects a failed file system, from I/O errors or from its superblock options. */
 static int check_fs(const struct dc_location *staged, dev_t dev, struct dc_condition *c,
                     struct dc_err *err)
 {
@@ -150,7 +150,10 @@ static int usage_of_fs(const char *path, struct dc_usage *ret, struct dc_err *er
     return 0;
 }
 
-/* A record without a mount is a crash's leaving, unless the condition explains it. */
+/*
+ * Gets the usage at a recorded location. If nothing is mounted there and the volume is healthy,
+ * the record is stale.
+ */
 static int usage_at(struct dc_session *session, const struct dc_location *place,
                     const struct dc_condition *condition, struct dc_usage *ret,
                     struct dc_err *err)
@@ -162,8 +165,9 @@ static int usage_at(struct dc_session *session, const struct dc_location *place,
     if (dc_path_inspect(place->path, &at, &own) == 0 &&
         dc_session_is_ours(session, place->path, &at, &ours, err) != 0)
         return -1;
+    /* The volume condition reports the same failure. */
     if (ours && !place->block)
-        (void)usage_of_fs(place->path, ret, &own); /* cannot: the condition has seen it too */
+        (void)usage_of_fs(place->path, ret, &own);
     if (place->block && (ours || place == &session->locations.staged))
         *ret = (struct dc_usage){
             .known = session->image >= 0, .block = true, .total = session->v.size};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/stage/volume_session.c - one volume, its record and its image, while a call works on it. */
+/* csi/stage/volume_session.c - a volume's records and open image during one node operation. */
 #include "csi/stage/volume_session.h"
 
 #include <errno.h>
@@ -39,7 +39,7 @@ int dc_session_init_damaged(struct dc_session *session, struct dc_store *store, 
     return dc_store_locations(store, id, &session->locations, err);
 }
 
-/* Without a place there is no record: what takes no room can be done on a full disk. */
+/* Removes places.json. Unlike writing an empty record, this works on a full disk. */
 static int erase_record(struct dc_session *session, struct dc_err *err)
 {
     dc_autoclose int dir = -1;
@@ -79,7 +79,10 @@ int dc_session_is_ours(struct dc_session *session, const char *path,
     if (dc_loop_device_find(session->image, false, &rw, &have_rw, err) != 0 ||
         dc_loop_device_find(session->image, true, &ro, &have_ro, err) != 0)
         return -1;
-    /* A mounted device node does not hold the device, so it stays when somebody detaches that. */
+    /*
+     * Trust the record for shared directories and for device nodes. A bind-mounted node remains
+     * even after its loop device is detached.
+     */
     const bool trusts_record =
         session->v.parameters.directory[0] || (info->is_block && dc_is_loop_device(dev));
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/store/attachment.c - the nodes that a volume is attached to, where the driver requires it. */
+/* csi/store/attachment.c - records the nodes that a volume is attached to. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -32,7 +32,7 @@ char *dc_attachments_encode(const struct dc_attachments *a)
     return dc_json_text(j);
 }
 
-/* A string member into a fixed field; false when it is absent, empty or too long. */
+/* Copies a JSON string into a buffer. Returns false if it is missing, empty or too long. */
 static bool read_text_member(const json_t *j, const char *key, char *ret, size_t size)
 {
     const char *s = dc_json_str(j, key);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/store/object_dir.c - things on disk that come and go by one rename: a directory each. */
+/*
+ * csi/store/object_dir.c - object directories that are created and deleted atomically by
+ * rename.
+ */
 #include "csi/store/object_dir.h"
 
 #include <errno.h>
@@ -17,7 +20,7 @@
 #define NEW ".new"
 #define DEL ".del"
 
-/* A directory and how it is called on its way in and out. */
+/* Room for an ID with a ".new" or ".del" suffix. */
 #define NAME_SIZE (DC_VOLUME_ID + 8)
 
 static bool id_ok(const struct dc_object_dir *objects, const char *id)
@@ -125,7 +128,7 @@ int dc_object_dir_image(const struct dc_object_dir *objects, const char *id, int
     return 0;
 }
 
-/* --- Making and removing --- */
+/* --- Creating and removing --- */
 
 int dc_object_dir_begin(const struct dc_object_dir *objects, const char *id, int *ret_dir,
                         struct dc_err *err)
@@ -172,7 +175,7 @@ int dc_object_dir_commit(const struct dc_object_dir *objects, const char *id, co
     return dc_dir_sync(objects->dir, err);
 }
 
-/* Loop devices of the image in a directory of whatever name; no image, no devices. */
+/* Detaches the loop devices of the image in directory `name`, if there is one. */
 static int detach_loop_devices(const struct dc_object_dir *objects, const char *name,
                                struct dc_err *err)
 {
@@ -236,7 +239,7 @@ int dc_object_dir_remove(const struct dc_object_dir *objects, const char *id,
     return erase_object(objects, del, err);
 }
 
-/* --- Looking and sweeping --- */
+/* --- Listing and crash cleanup --- */
 
 struct listing {
     const struct dc_object_dir *objects;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/store/snapshot.c - snapshots and groups of them on disk. */
+/* csi/store/snapshot.c - stores snapshots and group snapshots. */
 #include <string.h>
 
 #include "csi/store/store.h"
@@ -18,7 +18,7 @@ static int load_snapshot(const struct dc_store *store, const char *id, struct dc
     return 0;
 }
 
-/* Whether the group it is a member of, if it is one, is there. */
+/* Sets `*ret` to false if the snapshot belongs to a group that does not exist. */
 static int is_whole(const struct dc_store *store, const struct dc_snapshot *s, bool *ret,
                     struct dc_err *err)
 {
@@ -68,7 +68,7 @@ int dc_snapshot_remove(const struct dc_store *store, const char *id, struct dc_e
         return dc_fail(err, DC_BAD_INPUT, 0,
                        "snapshot_id %s is a member of group snapshot %s, and goes with it", id,
                        s.group);
-    /* A damaged record must not keep a snapshot for ever. */
+    /* A damaged record must not prevent deletion. */
     if (why.kind != DC_OK && why.kind != DC_NOT_FOUND && why.kind != DC_CORRUPT) {
         *err = why;
         return -1;
@@ -95,7 +95,7 @@ int dc_group_load(const struct dc_store *store, const char *id, struct dc_group 
     return 0;
 }
 
-/* Looked for, not remembered: the record may be gone already, or never have been. */
+/* Scans all snapshots for members, because the group's record may not exist. */
 static int remove_members(const struct dc_store *store, const char *group, struct dc_err *err)
 {
     dc_autoids struct dc_ids ids = {0};
@@ -126,7 +126,7 @@ static int commit_all(const struct dc_store *store, const struct dc_group *g,
 
     if (!meta)
         return dc_fail(err, DC_NO_MEMORY, 0, "record of group snapshot %s", g->id);
-    /* Of an earlier try that was cut off: their names are in the way. */
+    /* Remove the members of an interrupted attempt, which have the same IDs. */
     if (remove_members(store, g->id, err) != 0)
         return -1;
     for (size_t i = 0; i < g->n; i++)
@@ -140,7 +140,7 @@ static int commit_all(const struct dc_store *store, const struct dc_group *g,
 int dc_group_commit(const struct dc_store *store, const struct dc_group *g,
                     const struct dc_snapshot *members, struct dc_err *err)
 {
-    struct dc_err ignored = {0}; /* the first failure is the one to tell */
+    struct dc_err ignored = {0}; /* Cleanup must not replace the original error. */
 
     if (commit_all(store, g, members, err) == 0)
         return 0;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/store/store.c - volumes on disk: a directory each, no database. */
+/* csi/store/store.c - opens the data directory and stores volumes in it. */
 #include "csi/store/store.h"
 
 #include <errno.h>
@@ -77,7 +77,7 @@ int dc_store_image(const struct dc_store *store, const char *id, int *ret_fd,
     return dc_object_dir_image(&store->volumes, id, O_RDWR, ret_fd, err);
 }
 
-/* --- Making and removing --- */
+/* --- Creating and removing --- */
 
 static int make_image(int dir, uint64_t size, struct dc_err *err)
 {
@@ -108,8 +108,8 @@ int dc_store_create(const struct dc_store *store, const struct dc_volume *v, str
     if (dc_object_dir_begin(&store->volumes, v->id, &dir, err) == 0 &&
         make_image(dir, v->size, err) == 0 && dc_store_commit(store, v, err) == 0)
         return 0;
-    (void)dc_object_dir_abandon(&store->volumes, v->id,
-                                &ignored); /* the first failure counts */
+    /* Report the original error. */
+    (void)dc_object_dir_abandon(&store->volumes, v->id, &ignored);
     return dc_wrap(err, "create volume %s", v->id);
 }
 
@@ -118,7 +118,7 @@ int dc_store_remove(const struct dc_store *store, const char *id, struct dc_err 
     return dc_object_dir_remove(&store->volumes, id, err);
 }
 
-/* --- Where volumes are on this node --- */
+/* --- Staging and target paths --- */
 
 int dc_store_locations(const struct dc_store *store, const char *id, struct dc_locations *ret,
                        struct dc_err *err)
@@ -130,7 +130,7 @@ int dc_store_locations(const struct dc_store *store, const char *id, struct dc_l
         return -1;
     if (dc_file_read(dir, "places.json", DC_RECORD_MAX, &text, err) != 0)
         return dc_wrap(err, "volume %s", id);
-    if (!text || !text[0]) { /* empty: the machine went down too soon after it was written */
+    if (!text || !text[0]) { /* The file can be empty after a power loss. */
         *ret = (struct dc_locations){0};
         return 0;
     }
@@ -153,7 +153,8 @@ int dc_store_save_locations(const struct dc_store *store, const char *id,
                        DC_RECORD_MAX);
     if (dc_object_dir_find(&store->volumes, id, &dir, err) != 0)
         return -1;
-    return dc_file_put(dir, "places.json", text, err); /* of this boot alone */
+    /* No fsync, because a reboot invalidates this record. */
+    return dc_file_put(dir, "places.json", text, err);
 }
 
 int dc_store_list(const struct dc_store *store, struct dc_ids *ret, struct dc_err *err)
@@ -161,9 +162,9 @@ int dc_store_list(const struct dc_store *store, struct dc_ids *ret, struct dc_er
     return dc_object_dir_list(&store->volumes, ret, err);
 }
 
-/* --- Opening and sweeping --- */
+/* --- Opening and crash cleanup --- */
 
-/* A volume that is nowhere on this node needs no loop device. */
+/* Detaches the loop devices of a volume that is neither staged nor published. */
 static int sweep_volume(void *arg, const char *id, struct dc_err *err)
 {
     const struct dc_store *store = arg;
@@ -174,7 +175,7 @@ static int sweep_volume(void *arg, const char *id, struct dc_err *err)
     return p.staged.path || p.n > 0 ? 0 : dc_object_dir_detach(&store->volumes, id, err);
 }
 
-/* A member without its group is half of a group's making, or of its end. */
+/* Removes a snapshot left over from the interrupted creation or deletion of its group. */
 static int sweep_snapshot(void *arg, const char *id, struct dc_err *err)
 {
     const struct dc_store *store = arg;
@@ -199,7 +200,7 @@ static int sweep_group(void *arg, const char *id, struct dc_err *err)
     (void)arg;
     (void)id;
     (void)err;
-    return 0; /* whole: its members come before it and go after it */
+    return 0; /* Groups are always complete: their record is created last and deleted first. */
 }
 
 static int sweep_leftovers(struct dc_store *store, struct dc_err *err)
@@ -287,7 +288,7 @@ void dc_store_close(struct dc_store *store)
     free(store);
 }
 
-/* --- A full disk, said in bytes --- */
+/* --- Disk space --- */
 
 int dc_disk_space_check(const struct dc_store *store, uint64_t need, struct dc_err *err)
 {
@@ -306,7 +307,7 @@ int dc_disk_space_check(const struct dc_store *store, uint64_t need, struct dc_e
 
 int dc_disk_space_wrap(const struct dc_store *store, struct dc_err *err)
 {
-    struct dc_err ignored = {0}; /* the text is then less precise */
+    struct dc_err ignored = {0}; /* On failure, the message is left unchanged. */
     uint64_t free_bytes;
 
     if (dc_store_free_bytes(store, &free_bytes, &ignored) != 0)

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/store/store.h - volumes and snapshots on disk: a directory each, no database.
+ * csi/store/store.h - stores volumes and snapshots, one directory each.
  *
- *   DIR/lock                   held while a driver runs here
- *   DIR/volumes/ID/            image and meta.json (csi/store/object_dir.h)
- *   DIR/volumes/ID/places.json where it is staged and published on this node
- *   DIR/volumes/ID/frozen      its file system stands still for a snapshot (csi/copy/snapshot_copy.h)
- *   DIR/snapshots/ID/          image and meta.json
- *   DIR/groups/ID/             meta.json: snapshots of one moment (csi/store/store.h)
+ *   DIR/lock                    locked while a driver uses DIR
+ *   DIR/volumes/ID/             image and meta.json (csi/store/object_dir.h)
+ *   DIR/volumes/ID/places.json  staging and target paths on this node
+ *   DIR/volumes/ID/frozen       marks a frozen file system (csi/copy/snapshot_copy.h)
+ *   DIR/snapshots/ID/           image and meta.json
+ *   DIR/groups/ID/              meta.json of a group snapshot
  *
- * A directory that vanished below a running driver (an unmounted disk) is reported as such
- * (DC_UNAVAILABLE), and never as "no such volume". Any thread; calls for one volume must not
- * overlap (csi/store/volume_lock.h).
+ * If DIR disappears, as when its disk is unmounted, the error is DC_UNAVAILABLE and never
+ * DC_NOT_FOUND. Any thread may call these, but calls for one volume must not overlap
+ * (csi/store/volume_lock.h).
  */
 #pragma once
 #include <stdbool.h>
@@ -27,31 +27,31 @@
 struct dc_store;
 
 /*
- * Open the store at dir, made when only its last component is missing. DC_BUSY when another
- * driver works on it. Sweeps away what a crash left (dc_store_sweep).
+ * Opens the store and cleans up after any crash. Creates `dir`, but not its parents. Fails with
+ * DC_BUSY if another driver is using it.
  */
 int dc_store_open(const char *dir, struct dc_store **ret, struct dc_err *err);
-void dc_store_close(struct dc_store *store); /* NULL is allowed */
+void dc_store_close(struct dc_store *store); /* Accepts NULL. */
 
-/* 0 while the directory that was opened is still there. */
+/* Fails with DC_UNAVAILABLE if the data directory was removed or replaced. */
 int dc_store_alive(const struct dc_store *store, struct dc_err *err);
-/* Bytes that are free for volumes' content. */
+/* Gets the free space of the store's file system. */
 int dc_store_free_bytes(const struct dc_store *store, uint64_t *ret, struct dc_err *err);
 
-/* The volume, or DC_NOT_FOUND. Any text is a possible id. */
+/* Loads a volume's record, or fails with DC_NOT_FOUND. `id` may be any untrusted string. */
 int dc_store_load(const struct dc_store *store, const char *id, struct dc_volume *ret,
                   struct dc_err *err);
-/* Make a volume of v->size zeros; there must be none of this id. All or nothing. */
+/* Atomically creates a sparse volume of `v->size` bytes. Its ID must be unused. */
 int dc_store_create(const struct dc_store *store, const struct dc_volume *v,
                     struct dc_err *err);
-/* What was made at volumes/ID.new (csi/store/object_dir.h) becomes the volume. All or nothing. */
+/* Atomically turns volumes/ID.new into the volume. See csi/store/object_dir.h. */
 int dc_store_commit(const struct dc_store *store, const struct dc_volume *v,
                     struct dc_err *err);
-/* Write the record of a volume again. */
+/* Rewrites a volume's record. */
 int dc_store_save(const struct dc_store *store, const struct dc_volume *v, struct dc_err *err);
-/* Delete the volume, its loop devices first; one that is not there is fine. */
+/* Detaches a volume's loop devices and deletes it. A missing volume is not an error. */
 int dc_store_remove(const struct dc_store *store, const char *id, struct dc_err *err);
-/* Open the volume's image for reading and writing. */
+/* Opens the volume's image for reading and writing. */
 int dc_store_image(const struct dc_store *store, const char *id, int *ret_fd,
                    struct dc_err *err);
 
@@ -60,72 +60,70 @@ int dc_store_locations(const struct dc_store *store, const char *id, struct dc_l
 int dc_store_save_locations(const struct dc_store *store, const char *id,
                             const struct dc_locations *p, struct dc_err *err);
 
-/* Ids of all volumes, sorted. */
+/* Lists the IDs of all volumes, sorted. */
 int dc_store_list(const struct dc_store *store, struct dc_ids *ret, struct dc_err *err);
 
 const struct dc_object_dir *dc_store_volumes(const struct dc_store *store);
 const struct dc_object_dir *dc_store_snapshots(const struct dc_store *store);
 const struct dc_object_dir *dc_store_groups(const struct dc_store *store);
 
-/* --- A full disk, said in bytes --- */
+/* --- Disk space --- */
 
-/* Room for records and directories, so that a delete still works on a disk that ran full. */
+/* Space kept free for metadata, so that deleting still works on a full disk. */
 #define DC_CSI_RESERVE_BYTES (16 * DC_MIB)
 
-/* DC_EXHAUSTED when need bytes and the reserve do not fit on the store's disk. */
+/* Fails with DC_EXHAUSTED unless `need` bytes plus the reserve are free. */
 int dc_disk_space_check(const struct dc_store *store, uint64_t need, struct dc_err *err);
-/* Say in an error about a full disk how full it is. Returns -1. */
+/* Adds the amount of free space to an error message. Returns -1. */
 int dc_disk_space_wrap(const struct dc_store *store, struct dc_err *err);
 
-/* --- snapshot.c: snapshots and groups of them --- */
+/* --- snapshot.c: snapshots and group snapshots --- */
 
 /*
- *   making a group   each member's ID.new, each member's ID, then the group's record
- *   its end          the group's record, then each member
+ * A group's record is created after its members and deleted before them. A member without that
+ * record is therefore left over from an interrupted operation. It is treated as missing, and
+ * removed by the next call for the group or at startup.
  *
- * So a member without its group's record is half of something: it is no snapshot, and goes with
- * the next call for the group, or the start-up sweep.
- *
- * Any thread; calls for one id must not overlap (csi/store/volume_lock.h).
+ * Any thread may call these, but calls for one ID must not overlap (csi/store/volume_lock.h).
  */
 
-/* The snapshot, or DC_NOT_FOUND. Any text is a possible id. */
+/* Loads a snapshot's record, or fails with DC_NOT_FOUND. `id` may be any untrusted string. */
 int dc_snapshot_load(const struct dc_store *store, const char *id, struct dc_snapshot *ret,
                      struct dc_err *err);
-/* What was made at snapshots/ID.new becomes the snapshot. All or nothing. */
+/* Atomically turns snapshots/ID.new into the snapshot. */
 int dc_snapshot_commit(const struct dc_store *store, const struct dc_snapshot *s,
                        struct dc_err *err);
-/* One that is not there is fine; DC_BAD_INPUT for a member of a group. */
+/* Deletes a snapshot if it exists. Fails with DC_BAD_INPUT if it belongs to a group. */
 int dc_snapshot_remove(const struct dc_store *store, const char *id, struct dc_err *err);
-/* Ids, sorted; members without a group are among them. */
+/* Lists all snapshot IDs, sorted, including members whose group is missing. */
 int dc_snapshot_list(const struct dc_store *store, struct dc_ids *ret, struct dc_err *err);
 
 int dc_group_load(const struct dc_store *store, const char *id, struct dc_group *ret,
                   struct dc_err *err);
-/* Members, of which each is at snapshots/ID.new, and their group. All or nothing. */
+/* Commits each member's snapshots/ID.new and then the group. Rolls back on failure. */
 int dc_group_commit(const struct dc_store *store, const struct dc_group *g,
                     const struct dc_snapshot *members, struct dc_err *err);
-/* The group and its members; none there is fine. */
+/* Deletes a group and its members. A missing group is not an error. */
 int dc_group_remove(const struct dc_store *store, const char *id, struct dc_err *err);
 
-/* --- attachment.c: the nodes that a volume is attached to, where the driver requires it --- */
+/* --- attachment.c: attachment records for --attach-required --- */
 
 /*
- *   DIR/volumes/ID/attached.json   one entry a node; absent: attached nowhere
- *
- * Not tied to a boot of this node: only ControllerUnpublishVolume ends an attachment. The caller
- * holds the volume (csi/store/volume_lock.h).
+ * DIR/volumes/ID/attached.json has one entry per node, and is absent if there are none. It
+ * survives a reboot, because only ControllerUnpublishVolume ends an attachment. The caller
+ * holds the volume lock.
  */
 
-#define DC_ATTACHED_MAX 64 /* nodes of one volume */
-#define DC_TOKEN_SIZE   33 /* 32 digits           */
+#define DC_ATTACHED_MAX 64 /* Maximum number of nodes per volume. */
+#define DC_TOKEN_SIZE   33 /* 32 hex digits and a NUL. */
 
 struct dc_attachment {
     char node[DC_CSI_NODE_MAX + 1];
-    char cap[DC_SHA256_HEX];   /* digest of the capability it was asked for with           */
-    char token[DC_TOKEN_SIZE]; /* random; in publish_context, where staging has to show it */
+    char cap[DC_SHA256_HEX]; /* Digest of the requested capability. */
+    /* Random value that node calls must present in publish_context. */
+    char token[DC_TOKEN_SIZE];
     bool readonly, many_nodes;
-    int64_t device_ms; /* When a late device appears, since 1970, or 0. */
+    int64_t device_ms; /* Unix time at which a delayed device appears, or 0. */
 };
 
 struct dc_attachments {
@@ -133,19 +131,19 @@ struct dc_attachments {
     struct dc_attachment at[DC_ATTACHED_MAX];
 };
 
-/* Nowhere is no error. */
+/* Loads a volume's attachments. The list may be empty. */
 int dc_attachments_load(const struct dc_store *store, const char *id,
                         struct dc_attachments *ret, struct dc_err *err);
-/* Durable after 0. Nowhere removes the record, and so works on a full disk. */
+/* Saves the attachments durably. An empty list removes the file, which works on a full disk. */
 int dc_attachments_save(const struct dc_store *store, const char *id,
                         const struct dc_attachments *a, struct dc_err *err);
 
-/* That of the node, or NULL. */
+/* Returns the attachment to `node`, or NULL. */
 const struct dc_attachment *dc_attachment_of(const struct dc_attachments *a, const char *node);
-/* Add it, with a token made here. DC_EXHAUSTED above DC_ATTACHED_MAX. */
+/* Adds an attachment with a new token. Fails with DC_EXHAUSTED beyond DC_ATTACHED_MAX. */
 int dc_attachments_add(struct dc_attachments *a, const struct dc_attachment *new,
                        struct dc_err *err);
 void dc_attachments_drop(struct dc_attachments *a, const char *node);
 
-char *dc_attachments_encode(const struct dc_attachments *a); /* NULL: out of memory */
+char *dc_attachments_encode(const struct dc_attachments *a); /* NULL if out of memory. */
 int dc_attachments_decode(const char *text, struct dc_attachments *ret, struct dc_err *err);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/store/volume_lock.c - one call at a time for one volume; a second one is asked to come back. */
+/* csi/store/volume_lock.c - non-blocking per-volume locks. */
 #include "csi/store/volume_lock.h"
 
 #include <errno.h>
@@ -9,7 +9,7 @@
 void dc_volume_locks_init(struct dc_volume_locks *locks)
 {
     *locks = (struct dc_volume_locks){0};
-    (void)pthread_mutex_init(&locks->lock, NULL); /* cannot fail with default attributes */
+    (void)pthread_mutex_init(&locks->lock, NULL); /* Cannot fail with default attributes. */
 }
 
 void dc_volume_locks_done(struct dc_volume_locks *locks)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/store/volume_record.c - what the driver writes down about a volume: two small JSON documents. */
+/* csi/store/volume_record.c - encodes and decodes the driver's JSON records. */
 #include "csi/store/volume_record.h"
 
 #include <stdio.h>
@@ -9,9 +9,9 @@
 #include "base/text/json.h"
 
 #define VERSION 1
-#define DIGITS  32 /* of an id: half a SHA-256 */
+#define DIGITS  32 /* Hex digits in an ID: half of a SHA-256 hash. */
 
-/* The id says nothing of the name: that may hold '/', "..", or 128 bytes of anything. */
+/* Hashes the name, because IDs are used in paths and names may contain '/' or "..". */
 static int make_id(const char *prefix, const void *name, size_t len, char ret[DC_VOLUME_ID],
                    struct dc_err *err)
 {
@@ -38,7 +38,7 @@ int dc_group_id(const char *name, char ret[DC_VOLUME_ID], struct dc_err *err)
     return make_id(DC_GROUP_PREFIX, name, strlen(name), ret, err);
 }
 
-/* With the NUL between the two it is the id of no name. */
+/* The hashed input contains NUL bytes, so it cannot collide with a snapshot name. */
 int dc_member_id(const char *group, const char *volume, char ret[DC_VOLUME_ID],
                  struct dc_err *err)
 {
@@ -62,7 +62,7 @@ bool dc_volume_id_ok(const char *id)
     return dc_id_ok(DC_VOLUME_PREFIX, id);
 }
 
-/* Parameters are optional members: a volume without any has none of them. False: out of memory. */
+/* Omits the member if it is unset, as for all parameters. Returns false if out of memory. */
 static bool put_pool(json_t *j, const char *pool)
 {
     return !pool[0] || dc_json_put(j, "pool", json_string(pool));
@@ -135,7 +135,7 @@ char *dc_volume_encode(const struct dc_volume *v)
                                                                             : NULL;
 }
 
-/* A string member into a fixed field; false when it is absent or too long. */
+/* Copies a JSON string into a buffer. Returns false if it is missing or too long. */
 static bool read_text_member(const json_t *j, const char *key, char *ret, size_t size)
 {
     const char *s = dc_json_str(j, key);
@@ -172,7 +172,7 @@ int dc_volume_decode(const char *text, struct dc_volume *ret, struct dc_err *err
         return dc_fail(err, DC_CORRUPT, 0, "meta.json: a member is missing or out of range");
     v.size = (uint64_t)size;
     v.capacity = (uint64_t)capacity;
-    /* Volumes of a driver that had no snapshots say nothing of it. */
+    /* Optional, because records from before snapshot support lack these members. */
     (void)snprintf(v.source, sizeof v.source, "%s", dc_json_text_or_empty(j, "source"));
     v.grow = dc_json_bool(j, "grow");
     read_parameters(j, &v.parameters);
@@ -259,7 +259,7 @@ int dc_group_decode(const char *text, struct dc_group *ret, struct dc_err *err)
     return 0;
 }
 
-/* --- Places --- */
+/* --- Staging and target paths --- */
 
 static void place_clear(struct dc_location *place)
 {
@@ -351,11 +351,11 @@ char *dc_locations_encode(const struct dc_locations *p, const char *boot_id)
     return dc_json_text(j);
 }
 
-/* A view of one location; path is borrowed from j. */
+/* Parses one location. `ret->path` points into `j`. */
 static int place_read(const json_t *j, struct dc_location *ret, struct dc_err *err)
 {
     struct dc_location place = {
-        .path = (char *)(uintptr_t)dc_json_str(j, "path"), /* only read, then copied */
+        .path = (char *)(uintptr_t)dc_json_str(j, "path"), /* Never modified. */
         .block = dc_json_bool(j, "block"),
         .readonly = dc_json_bool(j, "readonly"),
         .many_targets = dc_json_bool(j, "manyTargets"),

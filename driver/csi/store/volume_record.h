@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/store/volume_record.h - what the driver writes down about a volume: two small JSON documents.
+ * csi/store/volume_record.h - encodes and decodes the driver's JSON records, without I/O.
  *
- *   meta.json    what the volume is; lives as long as it does
- *   places.json  where it is staged and published on this node; only good for one boot
+ *   meta.json    metadata of a volume, snapshot or group
+ *   places.json  a volume's staging and target paths, valid until the next reboot
  *
- * A location is recorded before it is made and forgotten after it is gone, so that a crash leaves a
- * record too many, never a mount nobody knows of. Pure.
+ * A path is recorded before mounting and removed after unmounting. A crash can therefore leave
+ * a stale entry, but never an unrecorded mount.
  */
 #pragma once
 #include <stdbool.h>
@@ -19,86 +19,92 @@
 #include "decant/cleanup.h"
 #include "decant/err.h"
 
-#define DC_RECORD_MAX    (1u << 20) /* bytes of one document                              */
-#define DC_LOCATIONS_MAX 128        /* targets of one volume on this node at one time     */
-#define DC_VOLUME_ID     40         /* a prefix below, 32 digits, the NUL, rounded up     */
+#define DC_RECORD_MAX    (1u << 20) /* Maximum size of a record in bytes. */
+#define DC_LOCATIONS_MAX 128        /* Maximum number of targets per volume. */
+#define DC_VOLUME_ID     40         /* Buffer size for a prefix, 32 hex digits and a NUL. */
 #define DC_ZONE_SIZE     64
-#define DC_BOOT_ID       40 /* /proc/sys/kernel/random/boot_id                    */
+#define DC_BOOT_ID       40 /* Buffer size for /proc/sys/kernel/random/boot_id. */
 
 #define DC_VOLUME_PREFIX   "vol-"
 #define DC_SNAPSHOT_PREFIX "snap-"
 #define DC_GROUP_PREFIX    "group-"
-#define DC_GROUP_MAX       64 /* volumes in one group snapshot */
+#define DC_GROUP_MAX       64 /* Maximum number of volumes in a group snapshot. */
 
 struct dc_volume {
     char id[DC_VOLUME_ID];
-    char name[DC_CSI_TEXT_MAX + 1]; /* CreateVolume's                                       */
-    uint64_t size;                  /* bytes of the image, whole sectors                    */
-    uint64_t capacity;              /* bytes as told to the CO; at most a sector below size */
-    char fs[8];                     /* file system on it; "": none known                    */
-    char formatting[8];             /* mkfs of this was begun and not seen to end           */
-    char source[DC_VOLUME_ID];      /* id of the snapshot or volume it was made from, or "" */
-    bool grow;                      /* that was smaller: a file system on it is to grow     */
+    char name[DC_CSI_TEXT_MAX + 1]; /* The name given to CreateVolume. */
+    uint64_t size;                  /* Image size in bytes, a multiple of the sector size. */
+    uint64_t capacity;         /* Reported size in bytes, at most one sector below `size`. */
+    char fs[8];                /* File system type, or "" if unknown. */
+    char formatting[8];        /* File system type of a running or interrupted mkfs, or "". */
+    char source[DC_VOLUME_ID]; /* ID of the source snapshot or volume, or "". */
+    bool grow; /* The source was smaller, and the file system has yet to be grown. */
     struct dc_parameters parameters;
-    char zone[DC_ZONE_SIZE]; /* "" if the driver has no zones */
-    int64_t restored_ms;     /* When its background restore ends, since 1970, or 0. */
-    bool lost_source;        /* The source was deleted before then. */
+    char zone[DC_ZONE_SIZE]; /* Empty if the driver has no zones. */
+    int64_t restored_ms; /* Unix time at which the simulated background restore ends, or 0. */
+    bool lost_source;    /* The source was deleted during the background restore. */
 };
 
-/* The id of the volume of that name: the same answer every time. */
+/* Derives a volume's ID deterministically from its name. */
 int dc_volume_id(const char *name, char ret[DC_VOLUME_ID], struct dc_err *err);
-/* Whether an id could have come from dc_volume_id(); no other is ever part of a path. */
+/* Returns true if `id` has the form of a volume ID. Only such IDs are used in paths. */
 bool dc_volume_id_ok(const char *id);
 
-/* Whether id has that prefix and the form of our ids. */
+/* Returns true if `id` is `prefix` followed by 32 hex digits. */
 bool dc_id_ok(const char *prefix, const char *id);
 
-char *dc_volume_encode(const struct dc_volume *v); /* NULL: out of memory */
+char *dc_volume_encode(const struct dc_volume *v); /* NULL if out of memory. */
 int dc_volume_decode(const char *text, struct dc_volume *ret, struct dc_err *err);
 
 struct dc_snapshot {
     char id[DC_VOLUME_ID];
-    char name[DC_CSI_TEXT_MAX + 1]; /* CreateSnapshot's; a member's is its group's    */
-    char volume[DC_VOLUME_ID];      /* what it is of; that may be gone                */
-    char group[DC_VOLUME_ID];       /* group snapshot that it is a member of, or ""   */
-    uint64_t size, capacity;        /* the volume's at that moment                    */
-    int64_t taken_ns;               /* that moment, since 1970                        */
-    char fs[8], formatting[8];      /* the volume's                                   */
-    char pool[DC_POOL_SIZE];        /* the volume's                                   */
-    int64_t ready_ms;               /* When it becomes ready to use, since 1970, or 0. */
+    char name[DC_CSI_TEXT_MAX + 1]; /* The name given to CreateSnapshot, or the group's name. */
+    char volume[DC_VOLUME_ID];      /* The source volume, which may have been deleted. */
+    char group[DC_VOLUME_ID];       /* ID of the group snapshot, or "". */
+    uint64_t size, capacity;        /* Copied from the source volume. */
+    int64_t taken_ns;               /* Creation time since the Unix epoch. */
+    char fs[8], formatting[8];      /* Copied from the source volume. */
+    char pool[DC_POOL_SIZE];        /* Copied from the source volume. */
+    int64_t ready_ms; /* Unix time at which the snapshot becomes ready to use, or 0. */
 };
 
-/* Ids of the snapshot of that name, and of a group's snapshot of a volume. */
+/*
+ * These derive a snapshot's ID from its name or, for a group member, from its group and volume.
+ */
 int dc_snapshot_id(const char *name, char ret[DC_VOLUME_ID], struct dc_err *err);
 int dc_member_id(const char *group, const char *volume, char ret[DC_VOLUME_ID],
                  struct dc_err *err);
 
-char *dc_snapshot_encode(const struct dc_snapshot *s); /* NULL: out of memory */
+char *dc_snapshot_encode(const struct dc_snapshot *s); /* NULL if out of memory. */
 int dc_snapshot_decode(const char *text, struct dc_snapshot *ret, struct dc_err *err);
 
-/* Snapshots of several volumes at one moment. */
+/* A group snapshot: snapshots of several volumes at the same point in time. */
 struct dc_group {
     char id[DC_VOLUME_ID];
     char name[DC_CSI_TEXT_MAX + 1];
     int64_t taken_ns;
     size_t n;
-    char volumes[DC_GROUP_MAX][DC_VOLUME_ID]; /* sorted */
-    char members[DC_GROUP_MAX][DC_VOLUME_ID]; /* snapshot of the volume at the same place */
+    char volumes[DC_GROUP_MAX][DC_VOLUME_ID]; /* Sorted. */
+    /* `members[i]` is the snapshot of `volumes[i]`. */
+    char members[DC_GROUP_MAX][DC_VOLUME_ID];
 };
 
 int dc_group_id(const char *name, char ret[DC_VOLUME_ID], struct dc_err *err);
-char *dc_group_encode(const struct dc_group *g); /* NULL: out of memory */
+char *dc_group_encode(const struct dc_group *g); /* NULL if out of memory. */
 int dc_group_decode(const char *text, struct dc_group *ret, struct dc_err *err);
 
 struct dc_location {
-    char *path; /* malloc */
+    char *path; /* Owned. */
     bool block, readonly, many_targets;
-    char cap[DC_SHA256_HEX]; /* digest of the capability it was asked for with */
+    char cap[DC_SHA256_HEX]; /* Digest of the requested capability. */
 };
 
-/* Where a volume is on this node. Zero-initialise; dc_locations_free(). */
+/*
+ * A volume's staging and target paths. Zero-initialise it, and free it with
+ * dc_locations_free().
+ */
 struct dc_locations {
-    struct dc_location staged; /* path NULL: it is not */
+    struct dc_location staged; /* `staged.path` is NULL if the volume is not staged. */
     struct dc_location *published;
     size_t n;
 };
@@ -106,17 +112,20 @@ struct dc_locations {
 void dc_locations_free(struct dc_locations *p);
 #define dc_autolocations DC_AUTO(dc_locations_free)
 
-/* The location published at path, or NULL. */
+/* Returns the target published at `path`, or NULL. */
 struct dc_location *dc_locations_at(const struct dc_locations *p, const char *path);
-/* Copy the location into the list; path must not be in it. DC_EXHAUSTED above DC_LOCATIONS_MAX. */
+/*
+ * Adds a copy of a target that is not yet listed. Fails with DC_EXHAUSTED beyond
+ * DC_LOCATIONS_MAX.
+ */
 int dc_locations_add(struct dc_locations *p, const struct dc_location *place,
                      struct dc_err *err);
 void dc_locations_drop(struct dc_locations *p, const char *path);
-/* Set where it is staged; NULL: nowhere. Copied. */
+/* Sets the staging location to a copy of `place`, or clears it if `place` is NULL. */
 int dc_locations_stage(struct dc_locations *p, const struct dc_location *place,
                        struct dc_err *err);
 
 char *dc_locations_encode(const struct dc_locations *p, const char *boot_id);
-/* What was written in another boot is over: *ret is then empty. */
+/* Decodes places.json. The result is empty if the record is from an earlier boot. */
 int dc_locations_decode(const char *text, const char *boot_id, struct dc_locations *ret,
                         struct dc_err *err);

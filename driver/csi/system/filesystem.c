@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/system/filesystem.c - what an image holds; making a file system on it, and growing one. */
+/* csi/system/filesystem.c - detects, creates and grows file systems. */
 #include "csi/system/filesystem.h"
 
 #include <errno.h>
@@ -21,12 +21,15 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 
-/* linux/magic.h and Documentation/filesystems/ext4/super.rst: s_magic, little endian. */
+/*
+ * Offset of the little-endian s_magic. See linux/magic.h and
+ * Documentation/filesystems/ext4/super.rst.
+ */
 #define EXT_MAGIC_OFF 1080
-/* XFS Algorithms and Data Structures, "Superblocks": sb_magicnum, big endian "XFSB". */
+/* sb_magicnum. See "Superblocks" in XFS Algorithms and Data Structures. */
 #define XFS_MAGIC "XFSB"
 
-#define WORDS_MAX 240 /* of what mkfs said: the end, where the reason is */
+#define WORDS_MAX 240 /* Bytes kept from the end of a program's output, where the error is. */
 
 int dc_content_probe(int fd, enum dc_content *ret, struct dc_err *err)
 {
@@ -50,7 +53,7 @@ int dc_content_probe(int fd, enum dc_content *ret, struct dc_err *err)
     return 0;
 }
 
-/* Keep the end of what comes out of fd, on one line. */
+/* Reads `fd` to its end, and keeps the last bytes as one printable line. */
 static void read_words(int fd, char words[WORDS_MAX])
 {
     char part[512];
@@ -74,12 +77,12 @@ static void read_words(int fd, char words[WORDS_MAX])
     words[len] = '\0';
 }
 
-/* What a child keeps open for as long as it lives. */
+/* The descriptor on which the child inherits the image lock. */
 #define HELD_FD 3
 
 /*
- * Signals as a program expects them, its output into our pipe. The device and the lock are given
- * to it for nothing but to hold them.
+ * Starts a program with default signal handling and its output on `out`. It inherits `device`
+ * and `lock` only to keep them open.
  */
 static int spawn_program(char *const argv[], int out, int device, int lock, pid_t *ret,
                          struct dc_err *err)
@@ -98,7 +101,7 @@ static int spawn_program(char *const argv[], int out, int device, int lock, pid_
         rc = posix_spawn_file_actions_adddup2(&files, out, 1);
     if (rc == 0)
         rc = posix_spawn_file_actions_adddup2(&files, out, 2);
-    if (rc == 0) /* last: the number may be one of the others */
+    if (rc == 0) /* Do this last, because `device` or `out` may equal HELD_FD. */
         rc = posix_spawn_file_actions_adddup2(&files, lock, HELD_FD);
     if (rc == 0)
         rc = posix_spawnattr_setsigmask(&attr, &none);
@@ -143,8 +146,8 @@ static int run_program(char *const argv[], int device, int lock, int worst, stru
 }
 
 /*
- * A lock belongs to what open(2) made. The loop device has taken the image as it was opened, and
- * would keep its lock when driver and mkfs are long gone.
+ * Reopens the image for flock(2). The loop device shares the original open file, and would keep
+ * a lock on it after the driver and mkfs have exited.
  */
 static int open_again(int fd)
 {
@@ -154,7 +157,10 @@ static int open_again(int fd)
     return open(path, O_RDONLY | O_CLOEXEC);
 }
 
-/* Run it on the device, at most `worst` as its answer, with device and image held. */
+/*
+ * Runs a program with the device held open and the image locked. Exit codes up to `worst` count
+ * as success.
+ */
 static int run_on(char *const argv[], const char *device, int image, int worst,
                   struct dc_err *err)
 {
@@ -187,7 +193,10 @@ int dc_make_fs(const char *fs, const char *device, int image, struct dc_err *err
     if (copy_path(device, path, sizeof path, err) != 0)
         return -1;
 
-    /* No discard: the image is a hole already. No reserve for root: it is no system disk. */
+    /*
+     * Skip discarding, because the image is sparse. Reserve no blocks for root, because this is
+     * a data volume.
+     */
     char *const ext4[] = {"mkfs.ext4", "-q", "-F", "-m", "0", "-E", "nodiscard", path, NULL};
     char *const xfs[] = {"mkfs.xfs", "-q", "-f", "-K", path, NULL};
 
@@ -203,18 +212,18 @@ int dc_enlarge_ext4(const char *device, int image, struct dc_err *err)
     char *const check[] = {"e2fsck", "-f", "-p", path, NULL};
     char *const resize[] = {"resize2fs", path, NULL};
 
-    /* e2fsck(8), "EXIT CODE": 1 is that errors were found and corrected. */
+    /* Exit code 1 of e2fsck(8) means that errors were corrected. */
     if (run_on(check, device, image, 1, err) != 0)
         return -1;
     return run_on(resize, device, image, 0, err);
 }
 
-/* --- A mounted file system takes the room that its device has got --- */
+/* --- Growing a mounted file system --- */
 
-/* include/uapi/linux/ext4.h, Linux 5.17 and later; the number is as old as ext4. */
+/* EXT4_IOC_RESIZE_FS from include/uapi/linux/ext4.h, a header that older kernels lack. */
 #define EXT4_RESIZE_FS _IOW('f', 16, uint64_t)
 
-/* fs/xfs/libxfs/xfs_fs.h: struct xfs_fsop_geom_v1 and struct xfs_growfs_data. */
+/* The layouts of xfs_fsop_geom_v1 and xfs_growfs_data in fs/xfs/libxfs/xfs_fs.h. */
 struct xfs_geometry {
     uint32_t block_bytes, rt_extent, ag_blocks, ag_count, log_blocks, sector, inode;
     uint32_t inode_percent;
@@ -256,7 +265,7 @@ static int grow_xfs(int fd, uint64_t bytes)
     return grow.blocks <= geo.blocks ? 0 : ioctl(fd, XFS_GROW, &grow);
 }
 
-/* Asked only when the kernel has said no: capabilities(7), CAP_SYS_RESOURCE. */
+/* Returns true if the process has CAP_SYS_RESOURCE. Used to explain an EPERM. */
 static bool may_grow(void)
 {
     struct __user_cap_header_struct head = {.version = _LINUX_CAPABILITY_VERSION_3};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/system/loop_device.c - loop devices, found again by the identity of the file behind them. */
+/* csi/system/loop_device.c - manages loop devices, identified by their backing file. */
 #include "csi/system/loop_device.h"
 
 #include <dirent.h>
@@ -19,15 +19,17 @@
 #include "decant/log.h"
 
 #define LOOP_MAJOR 7
-/* Others take free devices too; each loss is one more look. */
+/* Attaching is retried, because other processes race for free devices. */
 #define ATTACH_TRIES 64
-/* Scanners such as udev open a device for a moment: this long we wait for them. */
+/* How long to wait for programs such as udev, which open devices briefly. */
 #define DETACH_TRIES   100
 #define DETACH_WAIT_NS (10 * 1000 * 1000)
 
 #define LOOP_SYSFS "/sys/block"
 
-/* One line of /sys/block/loopN/loop/NAME; false when the device is not attached. */
+/*
+ * Reads one line from /sys/block/loopN/loop/NAME. Returns false if the device is not attached.
+ */
 static bool sysfs_read(int number, const char *name, char *buf, size_t size)
 {
     char path[96];
@@ -51,7 +53,7 @@ static bool is_attached(int number)
     return sysfs_read(number, "autoclear", text, sizeof text);
 }
 
-/* devtmpfs makes the node; a /dev of a container may be a plain directory that lacks it. */
+/* Opens /dev/loopN, creating the node if needed. A container's /dev may not be a devtmpfs. */
 static int open_node(int number, int flags)
 {
     char path[32];
@@ -75,7 +77,7 @@ static void describe_device(int number, struct dc_loop_device *ret)
     ret->direct = sysfs_read(number, "dio", dio, sizeof dio) && strcmp(dio, "1") == 0;
 }
 
-/* Whether loopN has this file behind it, with this access. */
+/* Returns true if loopN is backed by `image` and has the given read-only setting. */
 static bool has_backing_file(int number, const struct stat *image, bool readonly)
 {
     struct loop_info64 info;
@@ -91,7 +93,7 @@ static bool has_backing_file(int number, const struct stat *image, bool readonly
 
 typedef bool device_test_fn(int number, const void *arg);
 
-/* The number of the first loop device that passes fn(), -1 when there is none. */
+/* Returns the number of the first loop device for which fn() is true, or -1. */
 static int find_number(device_test_fn *fn, const void *arg)
 {
     DC_AUTO(dc_dir_close_at) DIR *dir = opendir(LOOP_SYSFS);
@@ -109,8 +111,8 @@ static int find_number(device_test_fn *fn, const void *arg)
 }
 
 /*
- * Opens the device if it still passes fn(); otherwise *ret is -1. A device that nobody holds open can
- * disappear at any time, and the kernel then gives its number to somebody else's file.
+ * Opens the device if it still passes fn(); otherwise *ret is -1. A device that nobody holds
+ * open can disappear at any time, and the kernel then gives its number to somebody else's file.
  */
 static int hold_device(int number, device_test_fn *fn, const void *arg, int *ret,
                        struct dc_err *err)
@@ -139,7 +141,10 @@ static bool backs_image(int number, const void *arg)
     return has_backing_file(number, &image->st, image->readonly);
 }
 
-/* *ret is -1 if the image has no device. Otherwise *ret_fd, which may be NULL, holds the device open. */
+/*
+ * Sets `*ret` to the number of the image's loop device, or -1. Also opens the device if
+ * `ret_fd` is not NULL.
+ */
 static int find_device(int image_fd, bool readonly, int *ret, int *ret_fd, struct dc_err *err)
 {
     struct image image = {.readonly = readonly};
@@ -169,7 +174,7 @@ int dc_loop_device_find(int image_fd, bool readonly, struct dc_loop_device *ret,
     return 0;
 }
 
-/* A device that was told to go with its last user stays after all. */
+/* Cancels a deferred detach. */
 static int disable_autoclear(int number, int fd, struct dc_err *err)
 {
     struct loop_info64 info;
@@ -204,7 +209,7 @@ static enum try_answer try_attach(int control, const struct loop_config *config,
         return TRY_DONE;
     }
     if (errno == EBUSY || errno == ENXIO)
-        return TRY_AGAIN; /* somebody else was quicker */
+        return TRY_AGAIN; /* Another process took this device. */
     dc_fail(err, DC_DEVICE, errno, "set up /dev/loop%d", number);
     return TRY_FAIL;
 }
@@ -246,7 +251,7 @@ int dc_loop_device_attach(int image_fd, const char *label, bool readonly,
     return 0;
 }
 
-/* Closes held: the kernel takes a device down when its last user closes it. */
+/* Takes ownership of `held` and closes it, because the kernel detaches on the last close. */
 static int detach_device(int number, int held, struct dc_err *err)
 {
     dc_autoclose int fd = held;
@@ -313,7 +318,10 @@ static bool backing_deleted(int number, const void *arg)
            strncmp(file, dir, cut) == 0 && file[cut] == '/';
 }
 
-/* A look at all of them, each cleared at most once: one with a user left only goes later. */
+/*
+ * Detaches the device if its image was deleted. Always returns false, so that find_number()
+ * visits every device once.
+ */
 static bool clear_deleted(int number, const void *arg)
 {
     struct dc_err err = {0};

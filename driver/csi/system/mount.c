@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* csi/system/mount.c - what is at a path, and mount(2) without mount(8). */
+/* csi/system/mount.c - inspects, mounts and unmounts paths without running mount(8). */
 #include "csi/system/mount.h"
 
 #include <errno.h>
@@ -14,10 +14,13 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 
-/* Mounts can be stacked by a retry that a crash cut in two; more than this is not ours. */
+/* Retries after a crash can stack mounts on one path, but never this many. */
 #define STACK_MAX 16
 
-/* mount(8), "FILESYSTEM-INDEPENDENT MOUNT OPTIONS": those that are flags of mount(2). */
+/*
+ * The options that map to mount(2) flags. See "FILESYSTEM-INDEPENDENT MOUNT OPTIONS" in
+ * mount(8).
+ */
 static const struct {
     const char *word;
     unsigned long set, clear;
@@ -56,7 +59,7 @@ static bool apply_flag(const char *word, size_t len, unsigned long *flags)
     return false;
 }
 
-/* One word of a comma-separated list. */
+/* Adds one mount option to `o`, as a flag or as data. */
 static int add_word(const char *word, size_t len, struct dc_mount_opts *o, struct dc_err *err)
 {
     size_t used = strlen(o->data), comma = used > 0 ? 1 : 0;
@@ -93,7 +96,9 @@ int dc_mount_opts_parse(char *const *words, size_t n, struct dc_mount_opts *ret,
     return 0;
 }
 
-/* proc_pid_mountinfo(5), "(5) mount point": blanks and the like are \ooo. */
+/*
+ * Compares `path` with a mountinfo field, which has octal escapes. See proc_pid_mountinfo(5).
+ */
 static bool same_path(const char *escaped, size_t len, const char *path)
 {
     for (size_t i = 0; i < len; i++, path++) {
@@ -110,7 +115,7 @@ static bool same_path(const char *escaped, size_t len, const char *path)
     return *path == '\0';
 }
 
-/* Where the nth field of a line begins, from 0; NULL when it has not so many. */
+/* Returns the start of field `n`, counting from 0, or NULL if the line is too short. */
 static const char *find_field(const char *line, int n)
 {
     const char *at = line;
@@ -154,7 +159,7 @@ static void close_at(FILE **f)
         (void)fclose(*f);
 }
 
-/* A file system that was shut down answers EIO to everything but who mounted what where. */
+/* Fallback for a file system that was shut down, where statx(2) fails with EIO. */
 static bool inspect_by_mountinfo(const char *path, struct dc_path_info *ret)
 {
     char name[40], real[PATH_MAX];
@@ -169,7 +174,7 @@ static bool inspect_by_mountinfo(const char *path, struct dc_path_info *ret)
     if (len < 0 || !f)
         return false;
     real[len] = '\0';
-    while (getline(&line, &room, f) >= 0) { /* the last of several is on top */
+    while (getline(&line, &room, f) >= 0) { /* Of stacked mounts, the last is on top. */
         dev_t dev;
 
         if (!dc_mount_point_of(line, real, &dev))
@@ -216,7 +221,10 @@ bool dc_option_in(const char *options, const char *word)
     return false;
 }
 
-/* proc_pid_mountinfo(5): "36 35 98:0 ROOT POINT OPTIONS FIELDS... - TYPE SOURCE SUPER". */
+/*
+ * The line format, from proc_pid_mountinfo(5), is "36 35 98:0 ROOT POINT OPTIONS FIELDS... -
+ * TYPE SOURCE SUPER".
+ */
 bool dc_super_options_of(const char *line, dev_t dev, char *ret, size_t size)
 {
     const char *tail = strstr(line, " - ");
@@ -253,7 +261,7 @@ int dc_mount_fs(const char *device, const char *path, const char *fs,
 
     if (mount(device, path, fs, opts->flags, data) == 0)
         return 0;
-    /* EINVAL is what file systems answer to options they do not know, and to foreign content. */
+    /* EINVAL means an unknown option or an unrecognised superblock. */
     return dc_fail(err, errno == EINVAL ? DC_BAD_INPUT : DC_DEVICE, errno,
                    "mount %s at %s as %s%s", device, path, fs,
                    errno == EINVAL ? ": check the mount options, then the kernel log" : "");

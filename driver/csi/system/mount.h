@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * csi/system/mount.h - what is at a path, and mount(2) without mount(8).
+ * csi/system/mount.h - inspects, mounts and unmounts paths without running mount(8).
  *
- * Whether a path is a mount point is asked of the kernel (statx, STATX_ATTR_MOUNT_ROOT, Linux
- * 5.8), which also sees a bind mount of a file; bind mounts are made by open_tree, mount_setattr
- * and move_mount (Linux 5.12). Any thread.
+ * Mount points, including bind-mounted files, are detected with STATX_ATTR_MOUNT_ROOT (Linux
+ * 5.8). Bind mounts use open_tree, mount_setattr and move_mount (Linux 5.12). These functions
+ * are thread-safe.
  */
 #pragma once
 #include <stdbool.h>
@@ -13,44 +13,51 @@
 
 #include "decant/err.h"
 
-#define DC_MOUNT_DATA_MAX \
-    4096 /* bytes of options for the file system: one page, the kernel's */
+#define DC_MOUNT_DATA_MAX 4096 /* The kernel limits file system options to one page. */
 
-/* Mount flags as mount(2) takes them. data may hold secrets: not for a log. */
+/* Arguments for mount(2). Do not log `data`, which may contain secrets. */
 struct dc_mount_opts {
     unsigned long flags;
     char data[DC_MOUNT_DATA_MAX];
 };
 
-/* "ro", "noatime", ... become flags, the rest is for the file system. Pure. */
+/*
+ * Splits mount options into flags, such as "ro" and "noatime", and file system specific data.
+ */
 int dc_mount_opts_parse(char *const *words, size_t n, struct dc_mount_opts *ret,
                         struct dc_err *err);
 
 struct dc_path_info {
     bool exists, mounted, is_dir, is_block;
-    dev_t dev;  /* of the file system there         */
-    dev_t rdev; /* of the device node, if it is one */
+    dev_t dev;  /* Device of the file system that contains the path. */
+    dev_t rdev; /* Device number, if the path is a device node. */
 };
 
 /*
- * Does not follow a symbolic link in the last component. Absent is not an error; nor is the root
- * of a file system that has stopped to answer, which is a directory that is mounted.
+ * Inspects `path` without following a final symbolic link. A missing path is not an error. The
+ * root of a file system that was shut down is reported as a mounted directory.
  */
 int dc_path_inspect(const char *path, struct dc_path_info *ret, struct dc_err *err);
 
-#define DC_SUPER_MAX 1024 /* bytes of options, more are cut off */
-/* Options of the file system on that device as the kernel states them; "" when not mounted. */
+#define DC_SUPER_MAX 1024 /* Longer superblock options are truncated. */
+/* Gets the superblock options of the file system on `dev`, or "" if it is not mounted. */
 int dc_super_options(dev_t dev, char *ret, size_t size, struct dc_err *err);
-/* The same from one line of /proc/self/mountinfo; false when it is of another device. Pure. */
+/*
+ * Extracts the superblock options from a mountinfo line. Returns false if it is for another
+ * device.
+ */
 bool dc_super_options_of(const char *line, dev_t dev, char *ret, size_t size);
-/* Whether the line is of a mount at that path, and of which device. Pure. */
+/* Returns true, and the device, if a mountinfo line describes a mount at `path`. */
 bool dc_mount_point_of(const char *line, const char *path, dev_t *ret);
-/* Whether word is one of the options, which commas part. Pure. */
+/* Returns true if the comma-separated `options` contain `word`. */
 bool dc_option_in(const char *options, const char *word);
 
 int dc_mount_fs(const char *device, const char *path, const char *fs,
                 const struct dc_mount_opts *opts, struct dc_err *err);
-/* Show source at path too, which exists. A read-only one is never writable, not for a moment. */
+/*
+ * Bind mounts `source` on the existing `path`. A read-only mount is never writable, even
+ * briefly.
+ */
 int dc_mount_bind(const char *source, const char *path, bool readonly, struct dc_err *err);
-/* Until path is no mount point any more. DC_PRECONDITION when it is in use. */
+/* Unmounts everything mounted at `path`. Fails with DC_PRECONDITION if it is busy. */
 int dc_unmount_path(const char *path, struct dc_err *err);
