@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * attach/attach.c - what kubelet does with a node plugin, done by us.
+ * attach/attach.c - attaches and detaches a volume through a CSI node plugin, as kubelet does.
  *
- *   attach: make staging -> NodeStageVolume -> make the target's parent -> NodePublishVolume
+ *   attach: mkdir staging -> NodeStageVolume -> mkdir target's parent -> NodePublishVolume
  *   detach: NodeUnpublishVolume -> remove target -> NodeUnstageVolume -> remove staging
  *
- * Before each call the attach state says that it may happen; behind it, what is known then. A call that
- * fails for good has left nothing. After any other failure its opposite is called before the
- * failure is told. Whoever detaches later, in this process or after a crash, does what the attach state
- * asks for and no more.
+ * The attach state records each call before it is made, and its outcome afterwards. A call with
+ * a final error has had no effect. Any other failed call is undone before the error is
+ * returned. A later detach, even after a crash, undoes only what the state records.
  */
 #include "attach/attach.h"
 
@@ -34,8 +33,8 @@ static void free_message_at(ProtobufCMessage **msg)
 #define automessage DC_AUTO(free_message_at)
 
 /*
- * What a call's answer says about the step that was written down before it. Not every driver keeps
- * to what a final failure means: what is to be seen of it counts more.
+ * Updates the attach state after a call. Some drivers leave a mount behind despite a final
+ * error, so the step is not reverted if one was `seen`.
  */
 static void record_outcome(struct dc_csi_attach_state *attach_state,
                            enum dc_csi_outcome outcome, bool seen, enum dc_csi_step done,
@@ -81,8 +80,9 @@ static int publish_volume(struct dc_csi_node *node, const struct dc_csi_volume *
     int rc =
         dc_csi_call(node, "NodePublishVolume", req, node->attach_patience_ms, &outcome, err);
     /*
-     * TopoLVM changes the mode of the root after mounting, and fails where that is read-only (internal/driver/node.go). It
-     * works for pods because kubelet calls again, and that call finds the mount.
+     * Retry once. TopoLVM fails when it tries to chmod a read-only mount
+     * (internal/driver/node.go), and succeeds on kubelet's second call, which finds the mount
+     * in place.
      */
     if (outcome == DC_CSI_FINAL && volume->read_only && !volume->block &&
         dc_paths_is_mount(paths->target)) {
@@ -105,16 +105,13 @@ static int wrong_target(const struct dc_csi_volume *volume, const char *target,
         volume->driver, volume->volume_id, target, what);
 }
 
-/*
- * Through the path that we gave, never through what the driver may call its device. Open, a device
- * cannot be taken away from under the fill.
- */
+/* Opens the device through our target path, so that it cannot disappear during the fill. */
 static int hold_device(const struct dc_csi_volume *volume, const char *target, int *ret,
                        struct dc_err *err)
 {
     struct stat st;
 
-    /* Not before it is known to be a device: opening a fifo waits. */
+    /* Check the type first, because opening a FIFO would block. */
     if (stat(target, &st) != 0 || !S_ISBLK(st.st_mode))
         return wrong_target(volume, target, "block device", err);
     int fd = open(target, O_RDONLY | O_CLOEXEC);
@@ -133,14 +130,17 @@ static int check_target(const struct dc_csi_volume *volume, const char *target, 
         return hold_device(volume, target, ret_fd, err);
     if (stat(target, &st) != 0 || !S_ISDIR(st.st_mode))
         return wrong_target(volume, target, "directory", err);
-    /* What is written into a directory below which the volume is not, is lost. */
+    /* Without a mount, data written to the directory would not reach the volume. */
     if (!dc_paths_is_mount(target))
         return wrong_target(volume, target, "mount point", err);
     *ret_fd = -1;
     return 0;
 }
 
-/* A driver that does not know the volume has nothing of it here. */
+/*
+ * Makes an unpublish or unstage call. NOT_FOUND counts as success, and so does UNIMPLEMENTED if
+ * `optional` is set.
+ */
 static int undo_call(struct dc_csi_node *node, const char *method, const ProtobufCMessage *req,
                      bool optional, struct dc_err *err)
 {
@@ -164,7 +164,7 @@ static int unpublish_volume(struct dc_csi_node *node, const char *volume_id, con
     if (attach_state->reach.step != DC_CSI_UNPUBLISHING &&
         dc_csi_attach_state_to(attach_state, DC_CSI_UNPUBLISHING, err) != 0)
         return -1;
-    req.volume_id = (char *)(uintptr_t)volume_id; /* only read */
+    req.volume_id = (char *)(uintptr_t)volume_id; /* protobuf-c only reads it. */
     req.target_path = (char *)(uintptr_t)target;
     if (undo_call(node, "NodeUnpublishVolume", &req.base, false, err) != 0)
         return dc_wrap(err, "still published at %s", target);
@@ -182,9 +182,9 @@ static int unstage_volume(struct dc_csi_node *node, const char *volume_id, const
     if (attach_state->reach.step != DC_CSI_UNSTAGING &&
         dc_csi_attach_state_to(attach_state, DC_CSI_UNSTAGING, err) != 0)
         return -1;
-    req.volume_id = (char *)(uintptr_t)volume_id; /* only read */
+    req.volume_id = (char *)(uintptr_t)volume_id; /* protobuf-c only reads it. */
     req.staging_target_path = (char *)(uintptr_t)staging;
-    /* A driver that has been replaced by one that does not stage has staged nothing. */
+    /* Tolerate UNIMPLEMENTED if the driver was replaced by one without staging. */
     if (undo_call(node, "NodeUnstageVolume", &req.base, !node->stages, err) != 0)
         return dc_wrap(err, "still staged at %s", staging);
     return 0;
@@ -237,7 +237,7 @@ int dc_csi_detach(struct dc_csi_node *node, const char *volume_id,
     return 0;
 }
 
-/* --- How far a volume has come --- */
+/* --- Attach state --- */
 
 static const char *const names[] = {
     [DC_CSI_OPENED] = "opened",           [DC_CSI_STAGING] = "staging",

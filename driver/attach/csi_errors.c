@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* attach/csi_errors.c - what a node plugin's answers mean, as kubelet reads them. */
+/* attach/csi_errors.c - classifies and retries a node plugin's errors, following kubelet. */
 #include <errno.h>
 #include <string.h>
 #include <time.h>
@@ -11,7 +11,7 @@
 #define FIRST_PAUSE_MS 100
 #define LAST_PAUSE_MS  5000
 
-/* google.golang.org/grpc/codes */
+/* gRPC status codes, from google.golang.org/grpc/codes. */
 enum {
     CODE_OK = 0,
     CODE_CANCELED = 1,
@@ -29,8 +29,8 @@ enum {
 };
 
 /*
- * Whatever stands here with UNCERTAIN may have happened. The kinds are chosen for what a user
- * reads in an Event: a driver's NOT_FOUND is about the volume, never about a source.
+ * Maps status codes to outcomes and error kinds. The kinds appear in Events, so a driver's
+ * NOT_FOUND maps to a volume error rather than a missing source.
  */
 static const struct {
     int code;
@@ -105,7 +105,7 @@ static void pause_ms(uint32_t ms)
     (void)nanosleep(&t, NULL);
 }
 
-/* A call that took all its time is not simply repeated: two minutes have gone. */
+/* Uncertain outcomes are retried, except for a timeout, which has already taken two minutes. */
 static bool is_repeated(int status)
 {
     return dc_csi_outcome(status) == DC_CSI_UNCERTAIN && status != CODE_DEADLINE_EXCEEDED;
@@ -146,6 +146,6 @@ int dc_csi_call(struct dc_csi_node *node, const char *method, const ProtobufCMes
     (void)dc_fail(err, dc_csi_kind(status), 0, "%s of driver %s: %s", method, node->driver,
                   last.msg);
     if (status == CODE_NOT_FOUND)
-        err->sys = ENOMEDIUM; /* For FillError.volume_missing. */
+        err->sys = ENOMEDIUM; /* This errno sets FillError.volume_missing. */
     return -1;
 }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* attach/fs_journal.c - see fs_journal.h. */
+/*
+ * attach/fs_journal.c - detects mounts that skip journal replay, and remounts them to replay
+ * it.
+ */
 #include "attach/fs_journal.h"
 
 #include <errno.h>
@@ -11,10 +14,16 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 
-/* proc_pid_mountinfo(5): "36 35 98:0 ROOT POINT OPTIONS FIELDS... - TYPE SOURCE SUPER-OPTIONS". */
+/*
+ * The line format, from proc_pid_mountinfo(5), is "36 35 98:0 ROOT POINT OPTIONS FIELDS... -
+ * TYPE SOURCE SUPER-OPTIONS".
+ */
 bool dc_csi_mount_skips_journal(const char *line)
 {
-    /* As ext4, xfs and f2fs show it; older ext3; f2fs; btrfs, which joins its rescue options by colons. */
+    /*
+     * In order: ext4, XFS and F2FS; old ext3; F2FS; Btrfs, whose rescue options are separated
+     * by colons.
+     */
     static const char *const words[] = {"norecovery", "noload", "disable_roll_forward",
                                         "nologreplay"};
     const char *at = strstr(line, " - ") ? strrchr(line, ' ') : "";
@@ -36,7 +45,10 @@ static void close_file_at(FILE **file)
         (void)fclose(*file);
 }
 
-/* The first line that begins so, from malloc; NULL: there is none. */
+/*
+ * Finds the first line that begins with `start`. The caller frees `*ret`, which is NULL if
+ * there is none.
+ */
 static int find_line(const char *path, const char *start, char **ret, struct dc_err *err)
 {
     DC_AUTO(close_file_at) FILE *file = fopen(path, "re");
@@ -57,7 +69,10 @@ static int find_line(const char *path, const char *start, char **ret, struct dc_
     return 0;
 }
 
-/* By the mount's id, as btrfs has other device numbers in its files. NULL: a sandbox does not tell. */
+/*
+ * Finds the mountinfo line for `dir` by mount ID, because device numbers do not match on Btrfs.
+ * `*ret` is NULL if a sandboxed runtime does not report the ID.
+ */
 static int find_mount(const char *dir, char **ret, struct dc_err *err)
 {
     static const char key[] = "mnt_id:";

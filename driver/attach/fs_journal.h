@@ -1,27 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * attach/fs_journal.h - a file system that is read has its journal replayed first.
+ * attach/fs_journal.h - ensures that a file system's journal is replayed before the volume is
+ * read.
  *
- * Some drivers mount with norecovery whatever is published read-only (LINSTOR: pkg/client/linstor.go, Mount). After a
- * crash, and in a snapshot, files that were synced are then missing, and nothing fails.
+ * Some drivers add norecovery to every read-only mount (LINSTOR: Mount in
+ * pkg/client/linstor.go). After a crash or in a snapshot, synced files are then silently
+ * missing.
  */
 #pragma once
 #include "attach/attach.h"
 
-/* Whether a line of /proc/PID/mountinfo has an option by which a journal is ignored. Pure. */
+/* Returns true if a /proc/PID/mountinfo line has an option that skips journal replay. */
 bool dc_csi_mount_skips_journal(const char *line);
 
 /*
- * The volume is mounted at path. DC_NOT_REPLAYED: without its journal, and so its own pods may see more. A device
- * passes, and so does a volume that these get read-only as well.
+ * Fails with DC_NOT_REPLAYED if the volume at `path` is mounted without journal replay. Block
+ * volumes always pass, as do volumes that pods can only mount read-only.
  */
 int dc_csi_check_journal(const struct dc_csi_volume *volume, const char *path,
                          struct dc_err *err);
 
 /*
- * dc_csi_attach() for a volume that is read. Where the driver ignores the journal, the volume is published writable
- * for a moment, as it would be for its next pod, and then read-only again. *replayed: that has been done, and the
- * volume has been attached here ever since; set when it is done. After a failure the caller detaches.
+ * Like dc_csi_attach(), for a volume that will be read. If the driver skips journal replay, the
+ * volume is briefly published read-write, as for a pod, and then read-only again.
+ *
+ * That sets `*replayed`. Pass it back in to skip the step while the volume stays attached.
+ * After a failure, the caller must detach.
  */
 int dc_csi_attach_source(struct dc_csi_node *node, const struct dc_csi_volume *volume,
                          const struct dc_csi_paths *paths,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* attach/node_plugin.h - inside of attach.h: a driver's node plugin, and the parts of talking to it. */
+/* attach/node_plugin.h - internals of the CSI node plugin client. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,45 +19,48 @@ struct dc_csi_node {
         dev_t dev;
         ino_t ino;
         struct timespec made;
-    } stamp;                   /* of the socket: another one has another  */
-    struct dc_csi_watch watch; /* called NULL: nobody asks        */
-    bool stages;               /* STAGE_UNSTAGE_VOLUME                    */
-    bool multi_writer;         /* SINGLE_NODE_MULTI_WRITER                */
-    uint32_t call_ms;          /* for one call                            */
-    /* Together, for pauses between repeats of one call, by what it is for. */
+    } stamp;                   /* Identifies the socket file, to detect a driver restart. */
+    struct dc_csi_watch watch; /* `watch.called` may be NULL. */
+    bool stages;               /* The driver has the STAGE_UNSTAGE_VOLUME capability. */
+    bool multi_writer;         /* The driver has the SINGLE_NODE_MULTI_WRITER capability. */
+    uint32_t call_ms;          /* Timeout of one call. */
+    /* Limits on the total backoff between retries of one call. */
     uint32_t attach_patience_ms, detach_patience_ms;
 };
 
-/* What a status says about the world: kubelet's split, csi_client.go isFinalError(). Pure. */
+/*
+ * What a gRPC status implies about a call's effect. Follows isFinalError() in kubelet's
+ * csi_client.go.
+ */
 enum dc_csi_outcome {
     DC_CSI_DONE,
-    DC_CSI_UNCERTAIN, /* it may be running, or have happened: repeat or undo it   */
-    DC_CSI_FINAL,     /* nothing has happened, and nothing will                   */
-    DC_CSI_ABSENT,    /* the same, because the driver does not know the volume    */
-    DC_CSI_UNKNOWN,   /* the same, because it does not know the call              */
+    DC_CSI_UNCERTAIN, /* The call may have taken effect, or still may. Repeat or undo it. */
+    DC_CSI_FINAL,     /* The call failed without effect. */
+    DC_CSI_ABSENT,    /* No effect: the driver does not know the volume. */
+    DC_CSI_UNKNOWN,   /* No effect: the driver does not implement the call. */
 };
 enum dc_csi_outcome dc_csi_outcome(int status);
 
-/* What of a volume may be on this node. Pure. */
+/* These return true if the volume may still be published or staged on this node. */
 bool dc_csi_maybe_published(const struct dc_csi_reach *reach);
 bool dc_csi_maybe_staged(const struct dc_csi_reach *reach);
 
-/* Write the step down, then count it as reached. */
+/* Records `step` through write(), then updates the state in memory. */
 int dc_csi_attach_state_to(struct dc_csi_attach_state *attach_state, enum dc_csi_step step,
                            struct dc_err *err);
 
-/* The kind that a failed call is reported as. Pure. */
+/* Maps a driver's gRPC status to an error kind. */
 enum dc_err_kind dc_csi_kind(int status);
 
 /*
- * A PersistentVolume's access mode as kubelet gives it to a node plugin: csi_client.go
- * getCSIAccessMode...(). NULL or "" is ReadWriteOnce, and so is ReadOnlyMany: those who will use
- * the volume read, but the one who fills it writes. DC_BAD_INPUT for an unknown one. Pure.
+ * Maps a PV access mode to a CSI one, like kubelet's csi_client.go. NULL and "" mean
+ * ReadWriteOnce. So does ReadOnlyMany, because populating the volume requires writing. Fails
+ * with DC_BAD_INPUT for an unknown mode.
  */
 int dc_csi_access_mode(const char *mode, bool multi_writer,
                        Csi__V1__VolumeCapability__AccessMode__Mode *ret, struct dc_err *err);
 
-/* The requests, from malloc: protobuf_c_message_free_unpacked(). */
+/* These build requests. Free them with protobuf_c_message_free_unpacked(). */
 int dc_csi_stage_request(const struct dc_csi_node *node, const struct dc_csi_volume *volume,
                          const struct dc_csi_paths *paths, ProtobufCMessage **ret,
                          struct dc_err *err);
@@ -65,13 +68,13 @@ int dc_csi_publish_request(const struct dc_csi_node *node, const struct dc_csi_v
                            const struct dc_csi_paths *paths, ProtobufCMessage **ret,
                            struct dc_err *err);
 
-/* Connect again: a connection that has failed waits ever longer before it tries again. */
+/* Creates a new connection, to reset gRPC's growing reconnect backoff. */
 void dc_csi_redial(struct dc_csi_node *node);
 
 /*
- * One call of the node service. An uncertain answer is repeated, with growing pauses, as long
- * as the pauses are at most patience_ms together. *ret_outcome is always set; it is uncertain
- * when any of the answers was.
+ * Calls the node service, and retries uncertain errors with up to `patience_ms` of total
+ * backoff. Always sets `*ret_outcome`. After a failure, it is DC_CSI_UNCERTAIN if any attempt
+ * was.
  */
 int dc_csi_call(struct dc_csi_node *node, const char *method, const ProtobufCMessage *req,
                 uint32_t patience_ms, enum dc_csi_outcome *ret_outcome, struct dc_err *err);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * attach/paths.c - where a volume is staged and published by us.
+ * attach/paths.c - the paths at which we stage and publish volumes.
  *
- * Kubelet's layout, with names of our own at the same depth: some drivers take paths apart.
+ * They follow kubelet's layout and depth, because some drivers parse them.
  *
  *   block  KUBELET/plugins/kubernetes.io/csi/volumeDevices/staging/decant-PV
  *          KUBELET/plugins/kubernetes.io/csi/volumeDevices/publish/decant-PV/FILL
@@ -22,9 +22,9 @@
 #include "base/text/text.h"
 
 #define CSI_DIR  "plugins/kubernetes.io/csi"
-#define NAME_LEN 253 /* bytes of a Kubernetes object's name */
+#define NAME_LEN 253 /* Maximum length of a Kubernetes object name. */
 
-/* One component of a path, as Kubernetes names objects. */
+/* Checks that an object name is safe to use as a path component. */
 static int check_name(const char *what, const char *name, struct dc_err *err)
 {
     size_t len = name ? strlen(name) : 0;
@@ -95,7 +95,7 @@ bool dc_csi_paths_ok(const struct dc_csi_paths *paths)
     return is_below_ours(paths->staging) && is_below_ours(paths->target);
 }
 
-/* Every component up to the end of path[0..len). */
+/* Creates every directory in the first `len` bytes of `path`. */
 static int make_upto(const char *path, size_t len, struct dc_err *err)
 {
     char part[sizeof((struct dc_csi_paths *)NULL)->target];
@@ -123,7 +123,7 @@ int dc_paths_make_parent(const char *path, struct dc_err *err)
     return make_upto(path, (size_t)(strrchr(path, '/') - path), err);
 }
 
-/* Whether the last component of path is a directory that we made up. */
+/* Returns true if the last component of `path` has our prefix. */
 static bool is_own(const char *path)
 {
     const char *name = strrchr(path, '/') + 1;
@@ -145,7 +145,7 @@ int dc_paths_remove(const char *path, struct dc_err *err)
     } else if (errno != ENOENT) {
         return dc_fail(err, DC_DEVICE, errno, "look at %s", path);
     }
-    /* What is above may serve another fill: then it is not empty, and stays. */
+    /* Remove empty parents. One that another fill still uses is not empty, and stays. */
     while (!is_own(part)) {
         *strrchr(part, '/') = '\0';
         if (rmdir(part) != 0 && errno != ENOENT)

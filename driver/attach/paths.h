@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-/* attach/paths.h - our directories below kubelet's: made before a call, gone after it. */
+/* attach/paths.h - creates and removes our directories under kubelet's root directory. */
 #pragma once
 #include "attach/attach.h"
 #include "decant/err.h"
 
-/* Start of the names of our own directories among kubelet's. */
+/* Name prefix that distinguishes our directories from kubelet's. */
 #define DC_CSI_PREFIX "decant-"
 
-/* Make path and what leads to it. */
+/* Creates a directory and its parents, like `mkdir -p`. */
 int dc_paths_make(const char *path, struct dc_err *err);
-/* Make what leads to path. */
+/* Creates the parent directories of `path`. */
 int dc_paths_make_parent(const char *path, struct dc_err *err);
 
 /*
- * Remove path, an empty directory or file that is no mount point, and above it those of our own
- * directories that are empty now. Absent is fine. DC_DEVICE says what is still there.
+ * Removes an unmounted file or empty directory, and then those of our parent directories that
+ * are empty. A missing path is not an error. Fails with DC_DEVICE.
  */
 int dc_paths_remove(const char *path, struct dc_err *err);
 
-/* Whether there is anything called path. */
+/* Returns true if `path` exists. */
 bool dc_paths_is_there(const char *path);
 
-/* Whether something is mounted at path. Also true where the kernel (before 5.8) cannot tell. */
+/* Returns true if `path` is a mount point, or if the kernel (before 5.8) cannot tell. */
 bool dc_paths_is_mount(const char *path);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* attach/plugin_discovery.c - finding a driver's node plugin on this node and what it can do. */
+/* attach/plugin_discovery.c - finds a driver's node plugin and queries its capabilities. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -8,16 +8,17 @@
 #include "decant/cleanup.h"
 #include "proto/pluginregistration.pb-c.h"
 
-#define ASK_MS      10000
-#define CALL_MS     120000 /* kubelet's csiTimeout for one call */
-#define REGISTRY_MS 2000   /* a registrar that hangs must not hide the driver */
+#define ASK_MS  10000
+#define CALL_MS 120000 /* The same as kubelet's csiTimeout. */
+/* Short, so that a hung registrar does not prevent finding the driver. */
+#define REGISTRY_MS 2000
 #define SCHEME      "unix://"
 
 #define ATTACH_PATIENCE_MS 10000
-/* Longer: what is not undone stays until somebody comes again. */
+/* Longer than for attaching, because a failed detach leaves the volume in use. */
 #define DETACH_PATIENCE_MS 30000
 
-#define STATUS_UNIMPLEMENTED 12 /* google.golang.org/grpc/codes */
+#define STATUS_UNIMPLEMENTED 12 /* From google.golang.org/grpc/codes. */
 
 static void client_free_at(struct dc_rpc_client **client)
 {
@@ -44,7 +45,10 @@ static int client_of(const char *path, struct dc_rpc_client **ret, struct dc_err
     return dc_rpc_client_new(target, NULL, ret, err);
 }
 
-/* A registrar's word on where the driver listens: a path, or one behind unix://. */
+/*
+ * Extracts the driver's socket path from a registrar's response. The unix:// prefix is
+ * optional.
+ */
 static bool take_endpoint(const Pluginregistration__PluginInfo *info, const char *driver,
                           char *ret, size_t size)
 {
@@ -56,13 +60,16 @@ static bool take_endpoint(const Pluginregistration__PluginInfo *info, const char
            path[0] == '/' && (size_t)snprintf(ret, size, "%s", path) < size;
 }
 
-/* Ask kubelet's way; false when nobody there answers for this driver. */
+/*
+ * Gets the socket path from the plugin registration socket, as kubelet does. Returns false on
+ * failure.
+ */
 static bool ask_registry(const char *kubelet_dir, const char *driver, char *ret, size_t size)
 {
     Pluginregistration__InfoRequest req = PLUGINREGISTRATION__INFO_REQUEST__INIT;
     automessage ProtobufCMessage *reply = NULL;
     autoclient struct dc_rpc_client *client = NULL;
-    struct dc_err ignored = {0}; /* many drivers are where they usually are */
+    struct dc_err ignored = {0}; /* The caller falls back to the conventional path. */
     char path[512];
 
     if ((size_t)snprintf(path, sizeof path, "%s/plugins_registry/%s-reg.sock", kubelet_dir,
@@ -88,7 +95,7 @@ static int check_name(struct dc_csi_node *node, struct dc_err *err)
     return 0;
 }
 
-/* No word on readiness means ready: CSI spec, ProbeResponse. */
+/* A missing `ready` field means ready. See ProbeResponse in the CSI spec. */
 static int check_ready(struct dc_csi_node *node, struct dc_err *err)
 {
     Csi__V1__ProbeRequest req = CSI__V1__PROBE_REQUEST__INIT;
@@ -171,8 +178,10 @@ int dc_csi_node_open(const char *kubelet_dir, const char *driver, struct dc_csi_
                          kubelet_dir, driver) >= sizeof node->socket)
         return dc_fail(err, DC_BAD_INPUT, 0, "kubelet's directory %.200s is too long a path",
                        kubelet_dir);
-    (void)stamp_of(node->socket,
-                   &node->stamp); /* before the connection; else it is never the same */
+    /*
+     * Identify the socket before connecting. If this fails, the connection is just not reused.
+     */
+    (void)stamp_of(node->socket, &node->stamp);
     if (client_of(node->socket, &node->client, err) != 0)
         return -1;
 
@@ -188,7 +197,7 @@ int dc_csi_node_open(const char *kubelet_dir, const char *driver, struct dc_csi_
 
 void dc_csi_redial(struct dc_csi_node *node)
 {
-    struct dc_err ignored = {0}; /* then the old one goes on, with its pauses */
+    struct dc_err ignored = {0}; /* On failure, keep using the old connection. */
     struct dc_rpc_client *fresh;
 
     if (client_of(node->socket, &fresh, &ignored) != 0)

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* attach/request.c - the requests of kubelet, from a volume as its PersistentVolume describes it. */
+/*
+ * attach/request.c - builds NodeStageVolume and NodePublishVolume requests, as kubelet would.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,7 +9,7 @@
 #include "decant/cleanup.h"
 #include "rpc/msg.h"
 
-/* Who will use the volume only reads; the one who fills it writes, the one who copies it does not. */
+/* A PV's "ro" mount option is dropped for populating it, and kept for reading it. */
 static bool is_read_only(const char *flag)
 {
     return strcmp(flag, "ro") == 0;
@@ -27,7 +29,9 @@ static int fill_flags(const struct dc_csi_volume *volume, size_t *n, char ***ret
     return dc_msg_texts(flags, kept, n, ret, err);
 }
 
-/* Kubelet gives a block volume neither mount flags nor a file system. */
+/*
+ * Sets the file system type and mount flags, which kubelet sends only for Filesystem volumes.
+ */
 static int fill_mount(const struct dc_csi_volume *volume, Csi__V1__VolumeCapability *cap,
                       struct dc_err *err)
 {
@@ -49,7 +53,7 @@ static int fill_block(Csi__V1__VolumeCapability *cap, struct dc_err *err)
     return 0;
 }
 
-/* *ret belongs to the request from the start, so that a failure frees what there is of it. */
+/* Stores `*ret` in the request first, so that a partial result is freed with it. */
 static int fill_capability(const struct dc_csi_node *node, const struct dc_csi_volume *volume,
                            Csi__V1__VolumeCapability **ret, struct dc_err *err)
 {
@@ -101,7 +105,10 @@ int dc_csi_stage_request(const struct dc_csi_node *node, const struct dc_csi_vol
     return 0;
 }
 
-/* What is asked about the pod counts: of two entries with one key, the last one does. */
+/*
+ * Merges the pod information into the volume context. It comes last, so it wins for duplicate
+ * keys.
+ */
 static int fill_context(const struct dc_csi_volume *volume,
                         Csi__V1__NodePublishVolumeRequest *r, struct dc_err *err)
 {
