@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/agent_upload.c - one client's bytes on their way to the agent. */
+/* gateway/agent_upload.c - forwards one client's upload to an agent. */
 #include "gateway/agent_upload.h"
 
 #include <inttypes.h>
@@ -16,20 +16,20 @@
 #include "rpc/transfer.h"
 
 /*
- * Between agent_upload.c and agent_upload.c: the ring of buffers, and the calls that take them.
+ * Each buffer in the ring goes through these states:
  *
- * queued -> flying -> answered -> free, or queued once more
+ *   queued -> in flight -> answered -> free, or queued again
  *
- * What is answered as it should be makes way by itself, on gRPC's thread, and the next one flies from
- * there. Anything else stops the ring until nothing flies, and is for the request's thread to judge.
+ * When a piece is accepted, gRPC's thread frees it and sends the next. Any other response
+ * pauses the ring until nothing is in flight, and the request's thread handles it.
  */
 
-/* The field data of PutUploadRequest, which is sent from where the client's bytes have come to. */
+/* Field number of PutUploadRequest.data, which is sent without copying. */
 #define BULK 6u
 
 /* --- Buffers --- */
 
-/* Who fills it has one reference, and gRPC one as long as it sends from it. */
+/* A data buffer. Its piece holds one reference, and gRPC holds another while sending. */
 struct dc_gw_chunk {
     _Atomic unsigned refs;
     char data[DC_GW_CHUNK];
@@ -43,7 +43,7 @@ static void chunk_unref(void *arg)
         free(c);
 }
 
-/* A buffer for p that nobody sends from; false: no memory. */
+/* Ensures that `p` has a buffer that gRPC is not using. Returns false if out of memory. */
 static bool piece_renew(struct dc_gw_piece *p)
 {
     if (p->chunk && atomic_load(&p->chunk->refs) == 1)
@@ -65,7 +65,7 @@ static uint64_t end_of(const struct dc_gw_piece *p)
     return p->off + (p->len - p->from);
 }
 
-/* --- The ring; under the lock --- */
+/* --- The ring of pieces, protected by the sender's monitor --- */
 
 static struct dc_gw_piece *get_piece(struct dc_gw_sender *s, unsigned i)
 {
@@ -86,7 +86,7 @@ static void drop_first(struct dc_gw_sender *s)
     s->n--;
 }
 
-/* Has all of it been taken, as it should? */
+/* Returns true if the agent accepted the whole piece and expects more. */
 static bool is_taken(const struct dc_gw_piece *p)
 {
     const Decant__V1alpha1__UploadState *a = p->answer;
@@ -113,7 +113,7 @@ static void pop_taken(struct dc_gw_sender *s)
     }
 }
 
-/* The next that may be sent, which flies from then on, or NULL. */
+/* Marks the next sendable piece as in flight and returns it, or returns NULL. */
 static struct dc_gw_piece *take_next_piece(struct dc_gw_sender *s)
 {
     if (s->over || s->flying > (s->ahead ? 1 : 0) || in_trouble(s))
@@ -130,8 +130,8 @@ static struct dc_gw_piece *take_next_piece(struct dc_gw_sender *s)
 /* --- Calls --- */
 
 /*
- * p is answered. What is to be sent then, which keeps the sender from being closed; without such a one
- * it may be gone by now.
+ * Records the result of `p` and returns the next piece to send, which keeps the sender open. If
+ * it returns NULL, the sender may already be freed.
  */
 static struct dc_gw_piece *finish_piece(struct dc_gw_piece *p, const struct dc_err *err)
 {
@@ -152,12 +152,13 @@ static void on_state(void *arg, ProtobufCMessage *msg)
 {
     struct dc_gw_piece *p = arg;
 
-    p->answer = (Decant__V1alpha1__UploadState *)msg; /* nobody looks before it has landed */
+    /* No lock is needed, because this is read only after the call has completed. */
+    p->answer = (Decant__V1alpha1__UploadState *)msg;
 }
 
 static void on_done(void *arg, const struct dc_err *err);
 
-/* It may land, and the sender be gone, before this returns. */
+/* Starts a PutUpload call. It may complete, and the sender be freed, before this returns. */
 static int start_put(struct dc_gw_piece *p, Decant__V1alpha1__PutUploadRequest *req,
                      const struct dc_rpc_bulk *bulk, struct dc_err *err)
 {
@@ -188,10 +189,10 @@ static void send_piece(struct dc_gw_piece *p)
     req.offset = p->off;
     atomic_fetch_add(&c->refs, 1);
     if (start_put(p, &req, &bulk, &err) != 0)
-        (void)finish_piece(p, &err); /* nothing follows what has failed */
+        (void)finish_piece(p, &err); /* After a failure there is no next piece to send. */
 }
 
-/* On gRPC's thread, while the request's own reads what the client sends. */
+/* Runs on gRPC's thread, while the request's thread reads from the client. */
 static void on_done(void *arg, const struct dc_err *err)
 {
     struct dc_gw_piece *more = finish_piece(arg, err);
@@ -216,7 +217,10 @@ static int take_answer(struct dc_gw_piece *p, Decant__V1alpha1__UploadState **re
                               : dc_fail(err, DC_UNAVAILABLE, 0, "the agent did not respond");
 }
 
-/* One call without bytes, while the ring is empty or over. *ret is the caller's. */
+/*
+ * Makes a synchronous PutUpload call without data. The ring must be idle. The caller frees
+ * `*ret`.
+ */
 static int call_without_bytes(struct dc_gw_sender *s, Decant__V1alpha1__PutUploadRequest *req,
                               Decant__V1alpha1__UploadState **ret, struct dc_err *err)
 {
@@ -237,7 +241,7 @@ static int call_without_bytes(struct dc_gw_sender *s, Decant__V1alpha1__PutUploa
     return take_answer(p, ret, err);
 }
 
-/* --- For the request's thread --- */
+/* --- Called on the request's thread --- */
 
 static void go_on(struct dc_gw_sender *s)
 {
@@ -248,7 +252,7 @@ static void go_on(struct dc_gw_sender *s)
         send_piece(p);
 }
 
-/* The one that the client has filled follows the others; the next one is s->filling then. */
+/* Queues the piece that was being filled, and advances `s->filling`. */
 static void pieces_add(struct dc_gw_sender *s)
 {
     struct dc_gw_piece *p = &s->piece[s->filling];
@@ -264,8 +268,9 @@ static void pieces_add(struct dc_gw_sender *s)
 }
 
 /*
- * Until at most so many are left in the ring; or true: the first one was not answered as it should be,
- * and nothing flies. *ret_heard: what was said last to those that were taken, the caller's, or NULL.
+ * Waits until at most `left` pieces are pending. Returns true instead if a piece was not
+ * accepted and nothing is in flight. `*ret_heard` is the last successful response, which the
+ * caller frees, or NULL.
  */
 static bool pieces_await(struct dc_gw_sender *s, unsigned left,
                          Decant__V1alpha1__UploadState **ret_heard)
@@ -285,14 +290,14 @@ static bool pieces_await(struct dc_gw_sender *s, unsigned left,
     return trouble;
 }
 
-/* The answer to the first one, which is the caller's then. */
+/* Takes the response to the oldest pending piece. The caller frees it. */
 static int pieces_take(struct dc_gw_sender *s, Decant__V1alpha1__UploadState **ret,
                        struct dc_err *err)
 {
     return take_answer(get_piece(s, 0), ret, err);
 }
 
-/* Send all from byte `wanted` on, which is not before the first one, once more. */
+/* Resends everything from offset `wanted`, which must not precede the oldest pending piece. */
 static void pieces_again(struct dc_gw_sender *s, uint64_t wanted)
 {
     dc_monitor_lock(&s->monitor);
@@ -309,12 +314,12 @@ static void pieces_again(struct dc_gw_sender *s, uint64_t wanted)
             p->off = wanted;
         }
     }
-    s->ahead = false; /* until it is told again */
+    s->ahead = false; /* No pipelining until the agent allows it again. */
     dc_monitor_unlock(&s->monitor);
     go_on(s);
 }
 
-/* Forget them; waits until nothing flies. */
+/* Waits for the calls in flight, then discards all pending pieces. */
 static void pieces_drop(struct dc_gw_sender *s)
 {
     dc_monitor_lock(&s->monitor);
@@ -337,9 +342,10 @@ static void pieces_free(struct dc_gw_sender *s)
 /* --- The upload --- */
 
 #define RETRY_NS   (200 * DC_NS_PER_MS)
-#define PATIENT_NS (30 * DC_NS_PER_S) /* an agent is started again within that          */
+#define PATIENT_NS (30 * DC_NS_PER_S) /* Long enough for an agent to restart. */
 #define FIND_NS    (8 * DC_NS_PER_S)
-#define BUSY_NS    (7 * DC_NS_PER_S) /* longer than an agent holds a place for one who is gone */
+/* Longer than an agent reserves an upload for a disconnected client. */
+#define BUSY_NS (7 * DC_NS_PER_S)
 
 #define VOLUME_NS (300 * DC_NS_PER_S)
 
@@ -369,7 +375,7 @@ static void state_set(struct dc_gw_sender *s, Decant__V1alpha1__UploadState *sta
     s->done = state->done;
 }
 
-/* --- Finding --- */
+/* --- Finding the agent --- */
 
 static bool may_pass(const struct dc_err *err)
 {
@@ -413,7 +419,7 @@ int dc_gw_sender_open(struct dc_gw_sender *s, const struct dc_gw_wanted *wanted,
     return find_agent(s, FIND_NS, err);
 }
 
-/* --- One call --- */
+/* --- Control calls --- */
 
 static int call_agent(struct dc_gw_sender *s, Decant__V1alpha1__PutUploadRequest *req,
                       struct dc_err *err)
@@ -433,7 +439,7 @@ static int fail_with_problem(struct dc_gw_sender *s, struct dc_err *err)
     return -1;
 }
 
-/* What the state says of bytes that were sent. */
+/* Fails if the agent expects data before `sent_from`, which the gateway cannot resend. */
 static int check_offset(struct dc_gw_sender *s, uint64_t sent_from, struct dc_err *err)
 {
     if (s->done || s->wanted >= sent_from)
@@ -447,8 +453,8 @@ static int check_offset(struct dc_gw_sender *s, uint64_t sent_from, struct dc_er
 }
 
 /*
- * An agent that is gone is looked for again, and asked what it wants then. One that is there may wait for
- * the volume to be made or attached.
+ * After a transient error, finds the agent again and checks its offset. The agent may also
+ * still be waiting for the volume.
  */
 static int recover_agent(struct dc_gw_sender *s, uint64_t sent_from, struct dc_err *err)
 {
@@ -466,9 +472,9 @@ static int recover_agent(struct dc_gw_sender *s, uint64_t sent_from, struct dc_e
     return check_offset(s, sent_from, err);
 }
 
-/* --- Bytes --- */
+/* --- Sending data --- */
 
-/* The first of the ring was not simply taken: is the rest to be sent, and from where? */
+/* Handles a piece that was not accepted: resends from the agent's offset, finishes or fails. */
 static int sort_out(struct dc_gw_sender *s, struct dc_err *err)
 {
     uint64_t off = s->piece[s->first].off;
@@ -476,7 +482,7 @@ static int sort_out(struct dc_gw_sender *s, struct dc_err *err)
 
     if (pieces_take(s, &state, err) == 0) {
         state_set(s, state);
-        /* Also of the first byte: the next upload begins there. */
+        /* Check this separately, because at offset 0 check_offset() would miss a rejection. */
         if (!s->done && state->problem)
             return fail_with_problem(s, err);
         if (check_offset(s, off, err) != 0)
@@ -491,7 +497,7 @@ static int sort_out(struct dc_gw_sender *s, struct dc_err *err)
     return 0;
 }
 
-/* Until at most so many are left of what was filled. */
+/* Waits until at most `left` pieces are pending, and recovers from errors on the way. */
 static int await_pieces(struct dc_gw_sender *s, unsigned left, struct dc_err *err)
 {
     bool trouble;
@@ -540,11 +546,11 @@ int dc_gw_sender_flush(struct dc_gw_sender *s, struct dc_err *err)
     return s->piece[s->filling].len > 0 ? send_filled(s, 0, err) : await_pieces(s, 0, err);
 }
 
-/* --- From beginning to end --- */
+/* --- Beginning and ending an upload --- */
 
 /*
- * To begin and to discard can be asked again: of an agent that is gone, and of a worker pod, whose fill
- * ends before it begins over.
+ * Retries while the upload is busy. `begin` and `discard` are also retried if the agent is
+ * lost, as happens when a worker pod ends its fill to start over.
  */
 static int call_patiently(struct dc_gw_sender *s, Decant__V1alpha1__PutUploadRequest *req,
                           struct dc_err *err)
@@ -617,7 +623,7 @@ int dc_gw_sender_discard(struct dc_gw_sender *s, struct dc_err *err)
 static void leave_upload(struct dc_gw_sender *s)
 {
     Decant__V1alpha1__PutUploadRequest req = DECANT__V1ALPHA1__PUT_UPLOAD_REQUEST__INIT;
-    struct dc_err ignored = {0}; /* it is free in a few seconds anyway */
+    struct dc_err ignored = {0}; /* The agent releases the upload after a few seconds anyway. */
 
     req.leave = true;
     (void)call_agent(s, &req, &ignored);

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/agent_upload.h - one client's bytes on their way to the agent.
+ * gateway/agent_upload.h - forwards one client's upload to an agent.
  *
- * The client fills one buffer of three while the agent takes those before it, in order. Both may be on
- * their way, so that the one is decrypted there while the other is encrypted here; an agent that does
- * not know that gets one after the other. The agent says which byte it wants; one that it has already
- * is skipped, and one that the client has sent already fails with DC_PRECONDITION, for only the client
- * can send it again.
+ * The client's data goes into one of three buffers while the other two are sent in order. If
+ * the agent supports pipelining, both are in flight at once, so that encryption and decryption
+ * overlap.
+ *
+ * The agent reports the offset that it expects. Data that it already has is skipped. If it
+ * expects data that has left the buffers, the upload fails with DC_PRECONDITION, because only
+ * the client can resend that.
  */
 #pragma once
 #include <stdbool.h>
@@ -17,8 +19,8 @@
 #include "gateway/locate.h"
 
 /*
- * The larger, the fewer calls, each of which costs both sides as much as some 100 KiB do. PutUpload
- * takes a little more.
+ * Bytes per PutUpload call, slightly below the agent's limit. Each call costs about as much CPU
+ * as 100 KiB of data.
  */
 #define DC_GW_CHUNK  (896u * 1024)
 #define DC_GW_PIECES 3
@@ -26,20 +28,20 @@
 struct dc_gw_chunk;
 struct dc_gw_sender;
 
-/* One call of PutUpload, with bytes of the client or without. */
+/* One PutUpload call, with or without data. */
 struct dc_gw_piece {
     struct dc_gw_sender *sender;
     enum dc_gw_piece_is { DC_GW_QUEUED, DC_GW_FLYING, DC_GW_ANSWERED } is;
     struct dc_gw_chunk *chunk;
     size_t from, len;
-    uint64_t off; /* of `from` */
+    uint64_t off; /* Upload offset of the byte at index `from`. */
     Decant__V1alpha1__UploadState *answer;
     struct dc_err err;
 };
 
 /*
- * Drivers take minutes to make some volumes, and make others never: whether an agent has wanted one for longer than its
- * sender is to wait. *since_ns: 0 at first.
+ * Returns true if the agent has waited too long for its volume. Provisioning can take minutes,
+ * or never finish. `*since_ns` keeps the start time between calls, and must initially be 0.
  */
 bool dc_gw_lacks_volume(const Decant__V1alpha1__UploadState *state, uint64_t now_ns,
                         uint64_t *since_ns);
@@ -47,51 +49,56 @@ bool dc_gw_lacks_volume(const Decant__V1alpha1__UploadState *state, uint64_t now
 struct dc_gw_sender {
     struct dc_gw_locator locator;
     struct dc_gw_agent *agent;
-    Decant__V1alpha1__UploadState *state; /* the agent's latest word                   */
+    Decant__V1alpha1__UploadState *state; /* The latest state reported by the agent. */
     char id[33];
-    uint64_t at;       /* of the client's next byte in the upload                            */
-    uint64_t wanted;   /* by the agent                                                       */
-    uint64_t total;    /* 0: not known                                                       */
-    uint64_t lacks_ns; /* see dc_gw_lacks_volume()                                          */
-    bool done;         /* the fill has succeeded                                             */
-    bool useless;      /* err is what is wrong with the upload, not with its way              */
-    unsigned filling;  /* the one of `piece` that the client fills                           */
+    uint64_t at;       /* Offset of the next byte from the client. */
+    uint64_t wanted;   /* Offset that the agent expects next. */
+    uint64_t total;    /* Upload size, or 0 if unknown. */
+    uint64_t lacks_ns; /* Since when the agent has been waiting for its volume, or 0. */
+    bool done;         /* The fill has succeeded. */
+    bool useless;      /* The error is about the uploaded content, not the transport. */
+    unsigned filling;  /* Index of the piece that receives the client's data. */
 
-    /* Between the threads of gRPC and the request's: all below is under the lock. */
+    /* Protects the fields below, which the request's thread shares with gRPC's. */
     struct dc_monitor monitor;
-    struct dc_gw_piece call;                /* without bytes: nothing else is on its way   */
-    struct dc_gw_piece piece[DC_GW_PIECES]; /* a ring: n from `first` on, and one is filled */
+    struct dc_gw_piece call; /* For calls without data, made while nothing else is in flight. */
+    /* Ring buffer: `n` pending pieces starting at `first`, then the one being filled. */
+    struct dc_gw_piece piece[DC_GW_PIECES];
     unsigned first, n, flying;
-    bool ahead;                           /* the agent takes one while it has another      */
-    bool over;                            /* nothing of the ring is sent any more          */
-    Decant__V1alpha1__UploadState *heard; /* of the last piece that was taken, or NULL     */
+    bool ahead;                           /* The agent accepts two pieces in flight. */
+    bool over;                            /* Stop sending queued pieces. */
+    Decant__V1alpha1__UploadState *heard; /* Response to the last accepted piece, or NULL. */
 };
 
 /*
- * Find the agent, for some seconds when it is not there. *s must be closed, whatever comes of it. What
- * wanted points to is borrowed.
+ * Finds the upload's agent, retrying for a few seconds. Close `s` even on failure. The pointers
+ * in `wanted` are borrowed.
  */
 int dc_gw_sender_open(struct dc_gw_sender *s, const struct dc_gw_wanted *wanted,
                       struct dc_err *err);
-/* Others may send then. Bytes that have not been flushed are lost. */
+/* Releases the upload for other clients. Unflushed data is lost. */
 void dc_gw_sender_close(struct dc_gw_sender *s);
 
 /*
- * Be the one who sends, from byte `at` on. over: what has come before is thrown away. DC_BUSY: somebody
- * else sends; DC_PRECONDITION: another byte is wanted, as s->wanted says.
+ * Claims the upload, to send from offset `at`. If `over` is set, discards earlier data. Fails
+ * with DC_BUSY if another client is sending, or DC_PRECONDITION if the agent expects a
+ * different offset, which is in `s->wanted`.
  */
 int dc_gw_sender_begin(struct dc_gw_sender *s, bool over, uint64_t at, uint64_t total,
                        struct dc_err *err);
-/* Where the next bytes of the client go, and how many. */
+/*
+ * Returns the buffer for the client's next data, with its size in `*ret`. NULL if out of
+ * memory.
+ */
 char *dc_gw_sender_room(struct dc_gw_sender *s, size_t *ret);
-/* So many have come there. Sends them when the buffer is full, or when soon is true. */
+/* Commits `len` bytes written to the buffer. Sends it if it is full or `soon` is set. */
 int dc_gw_sender_filled(struct dc_gw_sender *s, size_t len, bool soon, struct dc_err *err);
-/* All that has come is sent, and taken. */
+/* Sends all buffered data and waits until the agent has accepted it. */
 int dc_gw_sender_flush(struct dc_gw_sender *s, struct dc_err *err);
 /*
- * Nothing comes any more. wait: until the fill has ended well (s->done), or the upload was of no use
- * (s->useless and *err).
+ * Signals the end of the upload. With `wait`, blocks until the fill succeeds (`s->done`) or the
+ * content is rejected (`s->useless`).
  */
 int dc_gw_sender_end(struct dc_gw_sender *s, bool wait, struct dc_err *err);
-/* Throw away what has come. */
+/* Tells the agent to discard the data received so far. */
 int dc_gw_sender_discard(struct dc_gw_sender *s, struct dc_err *err);

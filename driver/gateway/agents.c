@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/agents.c - the agent that has the fill which waits for an upload. */
+/*
+ * gateway/agents.c - finds the agent that waits for an upload, and caches connections to
+ * agents.
+ */
 #include "gateway/agents.h"
 
 #include <pthread.h>
@@ -17,31 +20,31 @@
 
 #define AGENT_TLS_NAME "decant-node"
 #define TARGET_SIZE    128
-#define HOST_SIZE      64 /* of a common name */
+#define HOST_SIZE      64 /* Buffer size for a certificate's common name. */
 #define AGENTS_MAX     4096
 #define FIND_MS        3000u
-/* How long a connection is kept for its client's next request. */
+/* Minimum time for which an unused connection is cached. */
 #define KEEP_NS (60 * DC_NS_PER_S)
 
 struct dc_gw_agent {
     char target[TARGET_SIZE];
     struct dc_rpc_client *rpc;
     unsigned refs;
-    bool named;           /* by the latest look at the names */
-    char host[HOST_SIZE]; /* in the certificate of a pod; "": an agent */
-    uint64_t until_ns;    /* kept so long when nobody uses it             */
+    bool named; /* Looked up since the last forget_names(). Such entries are never evicted. */
+    char host[HOST_SIZE]; /* A worker pod's certificate name, or "" for a node agent. */
+    uint64_t until_ns;    /* Not evicted before this time. */
     struct dc_gw_agent *next;
 };
 
 struct dc_gw_agents {
     const struct dc_opt_list *names;
     const char *workers, *tls_dir;
-    pthread_mutex_t lock; /* of the list */
+    pthread_mutex_t lock; /* Protects the list and its entries. */
     struct dc_gw_agent *first;
     unsigned n;
 };
 
-/* One question to all; freed by the last who has it. */
+/* A FindUpload query sent to several agents. Reference counted. */
 struct question {
     struct dc_monitor monitor;
     unsigned pending, refs, unheard;
@@ -104,7 +107,7 @@ void dc_gw_agent_unref(struct dc_gw_agents *all, struct dc_gw_agent *agent)
     pthread_mutex_unlock(&all->lock);
 }
 
-/* --- Names to addresses --- */
+/* --- Resolving agents' names --- */
 
 static void name_it(struct dc_gw_agent *a)
 {
@@ -112,7 +115,10 @@ static void name_it(struct dc_gw_agent *a)
     a->until_ns = dc_clock_ns() + KEEP_NS;
 }
 
-/* Under the lock. host: as an agent has it. */
+/*
+ * Adds or refreshes a connection. `host` is empty for a node agent. The caller holds
+ * `all->lock`.
+ */
 static int add_agent(struct dc_gw_agents *all, const char *target, const char *host,
                      struct dc_err *err)
 {
@@ -145,7 +151,10 @@ static int add_agent(struct dc_gw_agents *all, const char *target, const char *h
     return 0;
 }
 
-/* Under the lock: those that are named no more and used by nobody. Returns them. */
+/*
+ * Unlinks expired and unused connections, and returns them as a list. The caller holds
+ * `all->lock`.
+ */
 static struct dc_gw_agent *remove_unused(struct dc_gw_agents *all)
 {
     struct dc_gw_agent **at = &all->first, *gone = NULL;
@@ -188,7 +197,10 @@ static int know_addresses(struct dc_gw_agents *all, const struct dc_gw_addresses
     return 0;
 }
 
-/* Is it to be asked? location: NULL: all agents are, and the pod for `host`. */
+/*
+ * Returns true if `a` should be queried. A NULL `location` selects all node agents and the
+ * worker pod `host`.
+ */
 static bool is_asked(const struct dc_gw_agent *a, const struct dc_gw_location *location,
                      const char *host)
 {
@@ -208,7 +220,7 @@ static void agents_free(struct dc_gw_agent *gone)
     }
 }
 
-/* Under the lock: what was known by names is so no more. */
+/* Invalidates the results of earlier lookups. The caller holds `all->lock`. */
 static void forget_names(struct dc_gw_agents *all, const char *host)
 {
     for (struct dc_gw_agent *a = all->first; a; a = a->next) {
@@ -219,8 +231,8 @@ static void forget_names(struct dc_gw_agents *all, const char *host)
 }
 
 /*
- * Ask DNS anew: agents come and go. A name that fails leaves the others; that there is no pod of the
- * name `host` is nothing wrong.
+ * Refreshes the list of agents from DNS. One failed name does not affect the others, and the
+ * worker pod `host` need not exist.
  */
 static int resolve_all_agents(struct dc_gw_agents *all, const char *host, struct dc_err *err)
 {
@@ -254,7 +266,7 @@ static int resolve_all_agents(struct dc_gw_agents *all, const char *host, struct
     return rc;
 }
 
-/* The one that the controller names, or the pod that has this name. */
+/* Adds the node agent that the controller specified, or else resolves the worker pod `host`. */
 static int resolve_one_agent(struct dc_gw_agents *all, const struct dc_gw_location *location,
                              const char *host, struct dc_err *err)
 {
@@ -286,7 +298,8 @@ int dc_gw_agents_at(struct dc_gw_agents *all, const char *target, const char *wo
         a = a->next;
     if (a) {
         a->refs++;
-        a->named = a->named && !worker[0]; /* pods come and go */
+        /* Let connections to short-lived worker pods expire. */
+        a->named = a->named && !worker[0];
     }
     struct dc_gw_agent *gone = remove_unused(all);
     pthread_mutex_unlock(&all->lock);
@@ -295,7 +308,7 @@ int dc_gw_agents_at(struct dc_gw_agents *all, const char *target, const char *wo
     return rc;
 }
 
-/* --- A question --- */
+/* --- Querying agents --- */
 
 static void question_unref(struct question *q)
 {
@@ -321,7 +334,7 @@ static struct question *question_new(void)
     return q;
 }
 
-/* A fill that waits is worth more than one that is done with. */
+/* Keeps the best response, preferring an unfinished upload to a completed one. */
 static void on_state(void *arg, ProtobufCMessage *msg)
 {
     Decant__V1alpha1__UploadState *state = (Decant__V1alpha1__UploadState *)msg;
@@ -379,7 +392,9 @@ static void ask_agent(struct question *q, struct dc_gw_agent *agent,
     dc_rpc_async_free(call);
 }
 
-/* Until one that waits is found, or all have answered. */
+/*
+ * Waits until an unfinished upload is found, all agents have responded, or the timeout expires.
+ */
 static void await_answers(struct question *q)
 {
     uint64_t until = dc_clock_ns() + 2 * FIND_MS * DC_NS_PER_MS;
@@ -417,7 +432,10 @@ static int take_answer(struct question *q, const char *upload, struct dc_gw_agen
     return rc;
 }
 
-/* Whoever is to be asked is, with a reference until the answers are in. The number of them. */
+/*
+ * Sends FindUpload to the selected agents. Returns their number, and a reference to each in
+ * `*ret`.
+ */
 static size_t ask_all(struct dc_gw_agents *all, const struct dc_gw_location *location,
                       const char *host, const Decant__V1alpha1__FindUploadRequest *req,
                       struct question *q, struct dc_gw_agent ***ret)

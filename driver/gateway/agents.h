@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/agents.h - the agent that has the fill which waits for an upload.
+ * gateway/agents.h - finds the agent that waits for an upload, and caches connections to
+ * agents.
  *
- * The controller says which one it is, and no other is asked. Where a controller of an earlier version
- * has not said it, all are, and the one that has the fill answers: agents are named as HOST:PORT, and a
- * host may have any number of addresses, as that of a headless Service. A pod that fills one
- * volume has a name for the Upload that it takes, below a host of its own, and that name in its
- * certificate, so that no other pod can pass for it. Nothing is kept but the connections.
+ * Normally the controller specifies the agent, and no other is contacted. With an older
+ * controller, all agents are queried. They are configured as HOST:PORT, where HOST may be a
+ * headless Service.
+ *
+ * A worker pod has a DNS name derived from its Upload. Its certificate carries the same name,
+ * so no other pod can impersonate it.
  */
 #pragma once
 #include <stdint.h>
@@ -17,29 +19,37 @@
 #include "rpc/rpc_client.h"
 
 struct dc_gw_location {
-    char node[256];    /* "": not said                                               */
-    uint64_t capacity; /* bytes of the volume; 0: not said                             */
-    char agent[128];   /* ADDRESS:PORT; "": a pod there, which has a name of its own */
+    char node[256];    /* Empty if unknown. */
+    uint64_t capacity; /* Volume size in bytes, or 0 if unknown. */
+    /* "ADDRESS:PORT", or empty for a worker pod, which is found through DNS. */
+    char agent[128];
 };
 
 struct dc_gw_agents;
-struct dc_gw_agent; /* one address */
-
-/* All are borrowed. workers: HOST:PORT below which such pods have their names; NULL: there are none. */
-int dc_gw_agents_new(const struct dc_opt_list *names, const char *workers, const char *tls_dir,
-                     struct dc_gw_agents **ret, struct dc_err *err);
-void dc_gw_agents_free(struct dc_gw_agents *all); /* NULL is allowed */
+struct dc_gw_agent; /* A connection to one agent. */
 
 /*
- * Ask for a fill that waits for this upload; fill_id "": whichever; location NULL: wherever. *ret is a reference, *ret_state the
- * caller's to free. Any thread. DC_NOT_FOUND: all have answered and none has it; DC_UNAVAILABLE: some
- * have not.
+ * All arguments are borrowed. `workers` is the HOST:PORT of the worker pods' Service, or NULL.
+ */
+int dc_gw_agents_new(const struct dc_opt_list *names, const char *workers, const char *tls_dir,
+                     struct dc_gw_agents **ret, struct dc_err *err);
+void dc_gw_agents_free(struct dc_gw_agents *all); /* Accepts NULL. */
+
+/*
+ * Finds the agent that waits for `upload`. An empty `fill_id` matches any fill, and a NULL
+ * `location` queries all agents. The caller unrefs `*ret` and frees `*ret_state`. Thread-safe.
+ *
+ * Fails with DC_NOT_FOUND if no agent has the upload, or DC_UNAVAILABLE if some did not
+ * respond.
  */
 int dc_gw_agents_find(struct dc_gw_agents *all, const struct dc_gw_location *location,
                       const char *upload, const char *fill_id, struct dc_gw_agent **ret,
                       Decant__V1alpha1__UploadState **ret_state, struct dc_err *err);
-/* The agent at "ADDRESS:PORT". worker: the name in its certificate; "": a node agent. *ret is a reference. Any thread. */
+/*
+ * Returns a reference to the agent at "ADDRESS:PORT". `worker` is a worker pod's certificate
+ * name, or "" for a node agent. Thread-safe.
+ */
 int dc_gw_agents_at(struct dc_gw_agents *all, const char *target, const char *worker,
                     struct dc_gw_agent **ret, struct dc_err *err);
 struct dc_rpc_client *dc_gw_agent_client(struct dc_gw_agent *agent);
-void dc_gw_agent_unref(struct dc_gw_agents *all, struct dc_gw_agent *agent); /* NULL too */
+void dc_gw_agent_unref(struct dc_gw_agents *all, struct dc_gw_agent *agent); /* Accepts NULL. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/download.c - files of a VolumeExport: whole or in parts, as often as somebody wants.
+ * gateway/download.c - serves the files of a VolumeExport, with support for range requests.
  *
- * The agent compares the token; nothing of an export is told without one.
+ * Every request needs the export's token, which the agent verifies.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -18,7 +18,7 @@
 #include "gateway/metrics.h"
 
 #define HEAD_MAX 4096
-/* A range that begins with the file. */
+/* Prefix of a Range header that starts at offset 0. */
 #define FROM_START "bytes=0-"
 
 struct download {
@@ -28,9 +28,9 @@ struct download {
     struct dc_gw_export_reader reader;
 };
 
-/* --- Answers without the file --- */
+/* --- Responses without file content --- */
 
-/* "HEX  NAME", as sha256sum prints it. */
+/* Responds with "HEX  NAME", the format of sha256sum. */
 static void reply_checksum(struct dc_gw_request *r, const struct download *d)
 {
     const char *hex = strchr(d->reader.digest, ':');
@@ -42,7 +42,10 @@ static void reply_checksum(struct dc_gw_request *r, const struct download *d)
                     "the checksum is being computed; try again soon");
 }
 
-/* RFC 9110, section 13. True: it was answered. */
+/*
+ * Evaluates If-Match and If-None-Match (RFC 9110 section 13). Returns true if it sent a
+ * response.
+ */
 static bool check_conditions(struct dc_gw_request *r, const struct download *d)
 {
     const char *match = dc_gw_header(r, "If-Match"), *none = dc_gw_header(r, "If-None-Match");
@@ -60,9 +63,9 @@ static bool check_conditions(struct dc_gw_request *r, const struct download *d)
     return true;
 }
 
-/* --- The file --- */
+/* --- Sending the file --- */
 
-/* RFC 9530: the digest of the whole file, also with a part of it. */
+/* Adds Repr-Digest (RFC 9530), which covers the whole file even in a partial response. */
 static void add_digest(struct dc_buf *b, const char *digest)
 {
     uint8_t bytes[DC_SHA256_BYTES];
@@ -76,7 +79,7 @@ static void add_digest(struct dc_buf *b, const char *digest)
     dc_buf_addf(b, "Repr-Digest: sha-256=:%s:\r\n", coded);
 }
 
-/* length: the headers that say how long the answer is. */
+/* Sends the response headers. `length` holds the header lines that delimit the body. */
 static bool send_head(struct dc_gw_request *r, const struct download *d, int status,
                       const char *length)
 {
@@ -148,7 +151,7 @@ static void send_file(struct dc_gw_request *r, struct download *d, uint64_t firs
         }
         if (!send_zeros(r, piece->zeros) ||
             (piece->data.len > 0 && mg_write(r->conn, piece->data.data, piece->data.len) <= 0))
-            return; /* the client has gone */
+            return; /* The client has disconnected. */
         at += piece->zeros + piece->data.len;
         r->sent = at - first;
         dc_gw_metrics_sent(r->gw->metrics, piece->zeros + piece->data.len);
@@ -156,7 +159,7 @@ static void send_file(struct dc_gw_request *r, struct download *d, uint64_t firs
     }
 }
 
-/* --- A file of which nobody knows yet how long it is --- */
+/* --- Streaming a file of unknown length --- */
 
 static void send_pieces(struct dc_gw_request *r, struct download *d, bool chunked)
 {
@@ -168,12 +171,12 @@ static void send_pieces(struct dc_gw_request *r, struct download *d, bool chunke
 
         if (dc_gw_export_read(&d->reader, &piece, &err) != 0) {
             log_cut(d, r->sent, &err);
-            return; /* without the last chunk, so that the client notices */
+            return; /* Omit the final chunk, so that the client detects the truncation. */
         }
         size_t len = piece->data.len;
         if ((chunked ? mg_send_chunk(r->conn, (const char *)piece->data.data, (unsigned)len)
                      : mg_write(r->conn, piece->data.data, len)) <= 0)
-            return; /* the client has gone */
+            return; /* The client has disconnected. */
         r->sent += len;
         dc_gw_metrics_sent(r->gw->metrics, len);
         dc_gw_export_next(&d->reader);
@@ -182,7 +185,10 @@ static void send_pieces(struct dc_gw_request *r, struct download *d, bool chunke
         (void)mg_send_chunk(r->conn, "", 0);
 }
 
-/* It can be sent while it is packed for the first time, but only from its start: whoever wants some of that gets all. */
+/*
+ * Serves a file that is still being compressed for the first time. Only ranges from offset 0
+ * are accepted, and they get the whole file.
+ */
 static void answer_stream(struct dc_gw_request *r, struct download *d, const char *range)
 {
     bool head = strcmp(r->method, "HEAD") == 0;
@@ -202,7 +208,7 @@ static void answer_file(struct dc_gw_request *r, struct download *d)
     char headers[64];
     uint64_t first, end;
 
-    bool head = strcmp(r->method, "HEAD") == 0; /* which has no ranges */
+    bool head = strcmp(r->method, "HEAD") == 0; /* HEAD ignores the Range header. */
     if (head || (since && !dc_gw_etag_listed(since, d->reader.etag)))
         range = NULL;
     if (!d->reader.ready) {
@@ -226,7 +232,7 @@ static bool is_slashed(const char *path)
     return !path[0] || path[strlen(path) - 1] == '/';
 }
 
-/* Else its links would lead to what is beside it. */
+/* Redirects to the URL with a trailing slash, so that relative links in the listing work. */
 static void redirect_to_directory(struct dc_gw_request *r, const struct dc_gw_file *file)
 {
     const char *slash = strrchr(file->path, '/');

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * gateway/download_request.c - which file of an export is asked for, which part of it, and with which token.
- */
+/* gateway/download_request.c - parses the path, range and token of a download request. */
 #include "gateway/download_request.h"
 
 #include <stdio.h>
@@ -24,7 +22,7 @@ static const struct {
     {"disk.tar.zst", "tar.zst"},
 };
 
-/* The part up to the next slash is a name; *at goes behind that slash. */
+/* Parses an object name followed by a slash, and advances `*at` past the slash. */
 static bool take_name(const char **at, size_t *ret_len)
 {
     size_t len = strcspn(*at, "/");
@@ -105,7 +103,7 @@ bool dc_gw_manifest_parse(const char *path, struct dc_gw_manifest_path *ret)
     return false;
 }
 
-/* Digits up to `end`; false: none, or too many. */
+/* Parses `len` decimal digits. Returns false if they are missing, invalid or overflow. */
 static bool take_number(const char *at, size_t len, uint64_t *ret)
 {
     char text[24];
@@ -134,7 +132,7 @@ enum dc_gw_part dc_gw_range_parse(const char *range, uint64_t total, uint64_t *r
         (has_last && !take_number(dash + 1, strlen(dash + 1), &last)) ||
         (!has_first && !has_last) || (has_first && last < first))
         return DC_GW_WHOLE;
-    if (!has_first) { /* the last so many bytes */
+    if (!has_first) { /* A suffix range: the final `last` bytes. */
         if (last == 0 || total == 0)
             return DC_GW_BEYOND;
         *ret_first = total - DC_MIN(last, total);
@@ -164,7 +162,7 @@ bool dc_gw_etag_listed(const char *header, const char *etag)
     return strcmp(header, "*") == 0;
 }
 
-/* --- The agent compares the token --- */
+/* --- Extracting the token, which the agent verifies --- */
 
 #define BEARER "Bearer "
 
@@ -174,7 +172,7 @@ static bool copy_token(const char *token, char ret[DC_GW_EXPORT_TOKEN_MAX])
            snprintf(ret, DC_GW_EXPORT_TOKEN_MAX, "%s", token) < DC_GW_EXPORT_TOKEN_MAX;
 }
 
-/* False: none, or an empty one. */
+/* Returns false if the token is missing, empty or too long. */
 static bool find_token(const struct dc_gw_request *r, char ret[DC_GW_EXPORT_TOKEN_MAX])
 {
     const char *query = r->info->query_string, *header = dc_gw_header(r, DC_GW_EXPORT_TOKEN);

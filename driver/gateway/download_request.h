@@ -1,56 +1,67 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * gateway/download_request.h - which file of an export is asked for, which part of it, and with which token.
- */
+/* gateway/download_request.h - parses the path, range and token of a download request. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "gateway/request.h"
 
-/* "/v1/export/NAMESPACE/EXPORT/volumes/VOLUME/disk.img": below VOLUME as KubeVirt's exports have it. */
+/*
+ * A parsed "/v1/export/NAMESPACE/EXPORT/volumes/VOLUME/disk.img". The file names match
+ * KubeVirt's exports.
+ */
 struct dc_gw_file {
     char export[DC_GW_NAME_MAX]; /* "namespace/name" */
     char volume[254];
-    const char *format; /* as in ReadExportRequest; static */
-    bool checksum;      /* not the file, but a line for sha256sum --check */
-    const char *name;   /* "disk.img"; static */
-    const char *path;   /* below dir/: of a file in the volume, borrowed; NULL: it is none */
+    const char *format; /* Static string for ReadExportRequest.format. */
+    bool checksum;      /* The request is for the file's .sha256 checksum. */
+    const char *name;   /* Static file name, such as "disk.img". */
+    /* For a URL under dir/, the path within the volume. Otherwise NULL. Borrowed. */
+    const char *path;
 };
 bool dc_gw_file_parse(const char *path, struct dc_gw_file *ret);
-/* The file with this format, as dc_gw_file_parse() has it; NULL: there is none. */
+/* Returns the file name for a format, or NULL if the format is unknown. */
 const char *dc_gw_file_name(const char *format);
 
-/* "/v1/export/NAMESPACE/EXPORT/internal/manifests/all", or external, or secret. */
+/* A parsed "/v1/export/NAMESPACE/EXPORT/{internal,external}/manifests/{all,secret}". */
 struct dc_gw_manifest_path {
     char export[DC_GW_NAME_MAX]; /* "namespace/name" */
-    const char *name;            /* of the export: behind the slash */
-    const char *where;           /* member of status.links; static */
-    bool secret;                 /* nothing but the Secret with the token */
+    const char *name;            /* Points to the name within `export`. */
+    const char *where;           /* Static key in status.links: "internal" or "external". */
+    bool secret;                 /* Only the Secret with the token is requested. */
 };
 bool dc_gw_manifest_parse(const char *path, struct dc_gw_manifest_path *ret);
 
 enum dc_gw_part {
     DC_GW_WHOLE,
     DC_GW_PART,
-    DC_GW_BEYOND, /* 416: nothing of it is in the file */
+    DC_GW_BEYOND, /* The range is outside the file (HTTP 416). */
 };
 /*
- * RFC 9110, section 14.2, of a file of total bytes. range: the header, or NULL. What is wrong, or asks for several
- * ranges, is ignored, as it may be. *ret_end is the byte behind the part.
+ * Parses an optional Range header for a file of `total` bytes. Invalid and multiple ranges are
+ * ignored, as RFC 9110 section 14.2 allows. `*ret_end` is exclusive.
  */
 enum dc_gw_part dc_gw_range_parse(const char *range, uint64_t total, uint64_t *ret_first,
                                   uint64_t *ret_end);
 
-/* Whether a header of entity tags names this one, which has no quotes, or any. Strong comparison. */
+/*
+ * Returns true if the header is "*" or lists `etag`, which is given without quotes. Uses strong
+ * comparison.
+ */
 bool dc_gw_etag_listed(const char *header, const char *etag);
 
-/* --- The token of a request for an export, and the answer when it may not or cannot have it --- */
+/* --- Export tokens and error responses --- */
 
-/* pkg/storage/export/virt-exportserver of KubeVirt: header and query have one name. */
+/*
+ * Name of both the header and the query parameter, as in KubeVirt's
+ * pkg/storage/export/virt-exportserver.
+ */
 #define DC_GW_EXPORT_TOKEN     "x-kubevirt-export-token"
 #define DC_GW_EXPORT_TOKEN_MAX 4096
 
-/* From that header, the query, or a bearer token. False: there is none, and that was answered. */
+/*
+ * Gets the token from its header, the query string or the Authorization header. If there is
+ * none, responds with 401 and returns false.
+ */
 bool dc_gw_export_token(struct dc_gw_request *r, char ret[DC_GW_EXPORT_TOKEN_MAX]);
 void dc_gw_export_refuse(struct dc_gw_request *r, int status, const struct dc_err *err);

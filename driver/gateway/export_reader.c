@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/export_reader.c - the bytes of an exported file, from the agent that has the volume.
- * Field names: deploy/crds/volumeexports.yaml.
+ * gateway/export_reader.c - reads an exported file from its agent. The JSON fields are defined
+ * in deploy/crds/volumeexports.yaml.
  */
 #include "gateway/export_reader.h"
 
@@ -16,17 +16,17 @@
 #include "gateway/peer_health.h"
 #include "rpc/transfer.h"
 
-/* What an agent gives at most: each piece costs a call. */
+/* The most data that an agent returns per call. */
 #define PIECE_BYTES (512u * 1024)
-#define DATA_FIELD  6u /* of ReadExportResponse */
+#define DATA_FIELD  6u /* Field number of ReadExportResponse.data. */
 #define DESCRIBE_MS 60000u
-/* How long a download waits for an agent that has gone. */
+/* How long a download waits for an unreachable agent. */
 #define PATIENCE_NS (60 * DC_NS_PER_S)
 #define AGAIN_MS    1000
 
 enum { UNAUTHORIZED = 401, NOT_FOUND = 404, GONE = 410, FAILED = 500, UNAVAILABLE = 503 };
 
-/* --- Where it is --- */
+/* --- Locating the agent --- */
 
 int dc_gw_export_fail_unready(const json_t *object, const char *export, int *ret_status,
                               struct dc_err *err)
@@ -89,7 +89,7 @@ static int locate_server(struct dc_gw_export_reader *r, int *ret_status, struct 
                : -1;
 }
 
-/* --- What it is like --- */
+/* --- File metadata --- */
 
 static void fill_request(const struct dc_gw_export_reader *r,
                          Decant__V1alpha1__ReadExportRequest *req)
@@ -98,7 +98,7 @@ static void fill_request(const struct dc_gw_export_reader *r,
     req->fill_id = (char *)(uintptr_t)r->id;
     req->token = (char *)(uintptr_t)r->token;
     req->format = (char *)(uintptr_t)r->file->format;
-    if (r->file->path) { /* with the slash before it */
+    if (r->file->path) { /* Include the preceding slash, so that the path is never empty. */
         req->path.data = (uint8_t *)(uintptr_t)(r->file->path - 1);
         req->path.len = strlen(r->file->path) + 1;
     }
@@ -136,7 +136,7 @@ static int describe_file(struct dc_gw_export_reader *r, int *ret_status, struct 
     (void)snprintf(r->digest, sizeof r->digest, "%s", got->digest);
     protobuf_c_message_free_unpacked(reply, NULL);
     *ret_status = UNAVAILABLE;
-    /* By offset it goes on only when the agent knows again what is there. */
+    /* A download by offset can resume only after the agent has scanned the volume again. */
     return r->ready || (r->pieces > 0 && (r->by_piece || r->end == 0))
                ? 0
                : dc_fail(
@@ -203,7 +203,7 @@ static void ask_for(struct dc_gw_export_reader *r, struct dc_gw_export_piece *p)
     dc_rpc_async_free(call);
 }
 
-/* Its answer has come, or nobody wants it. */
+/* Waits for the piece's call to complete, and frees its response. */
 static void drop_piece(struct dc_gw_export_piece *p)
 {
     struct dc_gw_export_reader *r = p->reader;
@@ -269,7 +269,7 @@ static int await_piece(struct dc_gw_export_piece *p, struct dc_err *err)
                : dc_fail(err, DC_CHANGED, 0, "the volume was modified during the download");
 }
 
-/* The agent is gone: until there is one again that has the same file. */
+/* Waits until an agent serves the same file again, and resumes at `from`. */
 static int reopen(struct dc_gw_export_reader *r, uint64_t from, struct dc_err *err)
 {
     uint64_t until = dc_clock_ns() + PATIENCE_NS, end = r->end;

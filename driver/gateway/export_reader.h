@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/export_reader.h - the bytes of an exported file, from the agent that has the volume.
+ * gateway/export_reader.h - reads an exported file from the agent listed in the VolumeExport's
+ * status.
  *
- * The VolumeExport's status says which agent that is. Three pieces come while the one before is sent on, and each has
- * 512 KiB at most: that is all that a download needs here. An agent that is started again, or another one, goes on
- * in the same place while the file is the same.
+ * Three pieces are prefetched while one is sent to the client. Each is at most 512 KiB, which
+ * bounds a download's memory. If the agent restarts or is replaced, the download continues as
+ * long as the file is unchanged.
  */
 #pragma once
 #include <stdbool.h>
@@ -16,55 +17,63 @@
 #include "gateway/download_request.h"
 #include "proto/decant.pb-c.h"
 
-#define DC_GW_AHEAD 4 /* on their way at once */
+#define DC_GW_AHEAD 4 /* Maximum number of ReadExport calls in flight. */
 
 struct dc_gw_export_piece {
-    bool asked, over;        /* asked for; answered, under the lock */
-    uint64_t offset, length; /* bytes, or pieces of the file        */
+    /* The call has started; it has completed. The reader's monitor protects `over`. */
+    bool asked, over;
+    uint64_t offset, length; /* In bytes, or in pieces if the reader's `by_piece` is set. */
     Decant__V1alpha1__ReadExportResponse *got;
     struct dc_err err;
     struct dc_gw_export_reader *reader;
 };
 
-/* All but the pieces is of one thread. */
+/* Used by one thread, except that gRPC's thread completes the pieces. */
 struct dc_gw_export_reader {
     struct dc_gw *gw;
     const struct dc_gw_file *file;
     const char *token;
     struct dc_gw_agent *agent;
-    char id[128];           /* of the export, as the agent knows it */
-    char node[256];         /* of the agent, for the log */
-    bool page;              /* it links to what a directory holds */
-    bool ready;             /* false: there are only pieces yet, from the first to the last */
-    uint64_t total, pieces; /* total: if it is ready                                        */
-    char etag[80],
-        digest[80];     /* digest "": not known yet                                     */
-    bool by_piece;      /* what next and end count                                      */
-    uint64_t next, end; /* what is to be asked for                                      */
-    unsigned turn;      /* the piece that comes next                                    */
+    char id[128];              /* The export's job ID on the agent. */
+    char node[256];            /* The agent's node, for logging. */
+    bool page;                 /* The file is an HTML directory listing. */
+    bool ready;                /* If false, the file can only be streamed piece by piece. */
+    uint64_t total, pieces;    /* `total` is valid only if `ready` is set. */
+    char etag[80], digest[80]; /* `digest` is empty until the agent has computed it. */
+    bool by_piece;             /* `next` and `end` count pieces instead of bytes. */
+    uint64_t next, end;        /* The range that has yet to be requested. */
+    unsigned turn;             /* Index of the next piece to deliver. */
     struct dc_gw_export_piece piece[DC_GW_AHEAD];
     struct dc_monitor monitor;
 };
 
-/* The VolumeExport "namespace/name"; *ret is a new reference. *ret_status: of HTTP, on failure. */
+/*
+ * Fetches the VolumeExport "namespace/name" as a new reference. On failure, `*ret_status` is
+ * the HTTP status to send.
+ */
 int dc_gw_export_get(struct dc_gw *gw, const char *export, json_t **ret, int *ret_status,
                      struct dc_err *err);
-/* Why nothing of a VolumeExport can be had that has no links: *ret_status as below. Answers -1. */
+/*
+ * Sets the error and HTTP status for a VolumeExport that is not ready or has ended. Returns -1.
+ */
 int dc_gw_export_fail_unready(const json_t *object, const char *export, int *ret_status,
                               struct dc_err *err);
 
 /*
- * Find the agent and ask it what the file is like. *ret_status: of HTTP, on failure. After a failure, too, *r has to be
- * closed. All is borrowed.
+ * Finds the agent and fetches the file's size, ETag and digest. On failure, `*ret_status` is
+ * the HTTP status to send. Close `r` in either case. All arguments are borrowed.
  */
 int dc_gw_export_open(struct dc_gw_export_reader *r, struct dc_gw *gw,
                       const struct dc_gw_file *file, const char *token, int *ret_status,
                       struct dc_err *err);
-/* From now on these bytes are read. The file is ready. */
+/* Starts reading the byte range [first, end). Requires `r->ready`. */
 void dc_gw_export_seek(struct dc_gw_export_reader *r, uint64_t first, uint64_t end);
-/* From now on the whole file is read, of which nobody knows how long it is. */
+/* Starts reading a whole file whose length is not known yet. */
 void dc_gw_export_stream(struct dc_gw_export_reader *r);
-/* The piece that is next: zeros, and data behind them. Until dc_gw_export_next(). DC_CHANGED: it is another file. */
+/*
+ * Waits for the next piece, which consists of zeros followed by data. `*ret` is valid until
+ * dc_gw_export_next(). Fails with DC_CHANGED if the file was modified.
+ */
 int dc_gw_export_read(struct dc_gw_export_reader *r,
                       const Decant__V1alpha1__ReadExportResponse **ret, struct dc_err *err);
 void dc_gw_export_next(struct dc_gw_export_reader *r);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/http_put.c - PUT, HEAD, GET and DELETE, for curl and whatever else speaks HTTP.
+ * gateway/http_put.c - uploads with plain PUT, HEAD, GET and DELETE, for clients such as curl.
  *
- * PUT without Content-Range is the whole, from its start. With "bytes FIRST-LAST/TOTAL" it is a part:
- * the one that holds the last byte ends the upload; of others 202 says which byte is next. HEAD says
- * that at any time, in Upload-Offset, and GET how else it stands.
+ * A PUT without Content-Range sends the whole image. With "bytes FIRST-LAST/TOTAL" it sends a
+ * part, and gets 202 with the next offset unless that part is the last. HEAD returns the offset
+ * in Upload-Offset, and GET returns the full state.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,7 +13,7 @@
 #include "base/num.h"
 #include "gateway/request.h"
 
-#define OFFSETS 120 /* two headers */
+#define OFFSETS 120 /* Buffer size for the Upload-Offset and Upload-Length headers. */
 
 struct range {
     bool given;
@@ -37,7 +37,7 @@ static bool parse_number(const char **at, uint64_t *ret)
     return true;
 }
 
-/* RFC 9110 section 14.4: "bytes FIRST-LAST/TOTAL". */
+/* Parses "bytes FIRST-LAST/TOTAL". See RFC 9110 section 14.4. */
 static bool range_parse(const char *text, struct range *ret)
 {
     struct range r = {.given = true};
@@ -131,7 +131,7 @@ static const char *format_offsets(const struct dc_gw_sender *s, char ret[OFFSETS
     return ret;
 }
 
-/* What there is to know, for a program: what HEAD says, and how it stands. */
+/* Responds with the upload's state as JSON, and the same headers as HEAD. */
 static void reply_state(struct dc_gw_request *r, const struct dc_gw_sender *s)
 {
     const Decant__V1alpha1__UploadState *u = s->state;

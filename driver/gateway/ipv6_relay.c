@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/ipv6_relay.c - see ipv6_relay.h.
+ * gateway/ipv6_relay.c - relays IPv6 connections to the IPv4 server.
  *
- * Bytes are read with MSG_PEEK and taken only when they are sent, so a connection needs no buffer. It ends when the server has
- * ended it and all of the answer is passed on: the server's time limits are those of the relay.
+ * Data is read with MSG_PEEK and consumed only once it is sent, so connections need no buffers.
+ * A connection ends when the server has closed it and its response is forwarded, so the
+ * server's timeouts apply.
  */
 #include "gateway/ipv6_relay.h"
 
@@ -20,11 +21,11 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 
-#define UNREAD_MS 120000 /* a client that takes no byte for so long is gone */
-#define REST_MS   100    /* after a connection could not be accepted */
+#define UNREAD_MS 120000 /* Disconnect a client that reads nothing for this long. */
+#define REST_MS   100    /* Backoff after failing to accept a connection. */
 
 enum side { CLIENT, SERVER };
-/* Of the bytes that come from one side. */
+/* State of one direction of a connection. */
 enum flow { FLOW_READS, FLOW_WRITES, FLOW_ENDED };
 
 struct pair {
@@ -38,7 +39,7 @@ struct dc_gw_relay {
     pthread_t thread;
     size_t n, most;
     struct pair *pairs;
-    struct pollfd *polled; /* two for each pair, then listener and stop */
+    struct pollfd *polled; /* Two entries per pair, then `listener` and `stop`. */
     char bytes[256 * DC_KIB];
 };
 
@@ -49,7 +50,8 @@ static void pass_bytes(struct dc_gw_relay *r, struct pair *p, enum side from)
     const ssize_t sent = got > 0 ? send(out, r->bytes, (size_t)got, MSG_NOSIGNAL) : got;
 
     if (sent > 0) {
-        (void)recv(in, r->bytes, (size_t)sent, MSG_TRUNC); /* they are there */
+        /* Consume the peeked bytes that were sent. */
+        (void)recv(in, r->bytes, (size_t)sent, MSG_TRUNC);
         p->flows[from] = sent < got ? FLOW_WRITES : FLOW_READS;
     } else if (sent < 0 && errno == EAGAIN) {
         p->flows[from] = got > 0 ? FLOW_WRITES : FLOW_READS;
@@ -84,7 +86,7 @@ static bool accept_pair(struct dc_gw_relay *r)
     return true;
 }
 
-/* What the bytes from one side wait for. */
+/* Returns the poll entry for the direction that starts at `from`. */
 static struct pollfd get_wait(const struct pair *p, enum side from)
 {
     if (p->flows[from] == FLOW_READS)
@@ -93,7 +95,7 @@ static struct pollfd get_wait(const struct pair *p, enum side from)
                            .events = POLLOUT};
 }
 
-/* False: it is to stop. */
+/* Runs one poll iteration. Returns false when the relay should stop. */
 static bool relay_once(struct dc_gw_relay *r)
 {
     struct pollfd *listener = &r->polled[2 * r->n], *stop = listener + 1;
@@ -102,7 +104,7 @@ static bool relay_once(struct dc_gw_relay *r)
         r->polled[i] = get_wait(&r->pairs[i / 2], i % 2 ? SERVER : CLIENT);
     *listener = (struct pollfd){.fd = r->n < r->most ? r->listener : -1, .events = POLLIN};
     *stop = (struct pollfd){.fd = r->stop, .events = POLLIN};
-    (void)poll(r->polled, 2 * r->n + 2, -1); /* after a failure nothing is ready */
+    (void)poll(r->polled, 2 * r->n + 2, -1); /* On failure, all `revents` stay 0. */
     for (size_t i = r->n; i-- > 0;) {
         if (r->polled[2 * i + CLIENT].revents)
             pass_bytes(r, &r->pairs[i], CLIENT);
@@ -179,7 +181,7 @@ void dc_gw_relay_stop(struct dc_gw_relay *r)
 {
     if (!r)
         return;
-    (void)eventfd_write(r->stop, 1); /* its counter is 0 */
+    (void)eventfd_write(r->stop, 1); /* Cannot fail, because the counter is 0. */
     (void)pthread_join(r->thread, NULL);
     free_relay(r);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/listener.c - an HTTPS server of CivetWeb on one address, whose certificate may change while it runs.
+ * gateway/listener.c - a CivetWeb HTTPS server whose certificate can be replaced while it runs.
  */
 #include "gateway/listener.h"
 
@@ -18,7 +18,7 @@
 #include "gateway/ipv6_relay.h"
 
 #define CERT_MAX (256u * 1024)
-#define ANY      "[::]:" /* IPv4 and IPv6 */
+#define ANY      "[::]:" /* Address prefix that selects both IPv4 and IPv6. */
 
 int dc_gw_log_message(const struct mg_connection *conn, const char *message)
 {
@@ -50,7 +50,7 @@ static int add_file(const char *dir, const char *name, struct dc_buf *ret, struc
     return n == 0 && !ret->failed ? 0 : dc_fail(err, DC_BAD_INPUT, errno, "read %s", path);
 }
 
-/* The server looks at the file's time before each connection, and reads it anew. */
+/* Updating the memfd is enough: CivetWeb checks its mtime before each connection. */
 int dc_gw_listener_refresh(struct dc_gw_listener *l, const char *cert_dir, struct dc_err *err)
 {
     dc_autobuf struct dc_buf now = DC_BUF(CERT_MAX), before = DC_BUF(CERT_MAX);
@@ -90,7 +90,7 @@ static int start_server(struct dc_gw_listener *l, const struct dc_gw_listener_sp
                              "ssl_short_trust",
                              "yes",
                              "ssl_protocol_version",
-                             "4", /* TLS 1.2 and newer */
+                             "4", /* TLS 1.2 and newer. */
                              "num_threads",
                              threads,
                              "connection_queue",
@@ -102,7 +102,7 @@ static int start_server(struct dc_gw_listener *l, const struct dc_gw_listener_sp
                              "tcp_nodelay",
                              "1",
                              "access_control_allow_methods",
-                             "", /* OPTIONS is tus', too */
+                             "", /* Leave OPTIONS to our handler, because tus uses it too. */
                              "enable_keep_alive",
                              "no",
                              NULL};

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/listener.h - an HTTPS server of CivetWeb on one address, whose certificate may change while it runs.
+ * gateway/listener.h - a CivetWeb HTTPS server whose certificate can be replaced while it runs.
  */
 #pragma once
 #include <civetweb.h>
@@ -9,26 +9,29 @@
 #include "decant/err.h"
 
 struct dc_gw_listener {
-    struct mg_context *server; /* NULL: none runs */
-    struct dc_gw_relay *relay; /* the same */
-    int cert_fd; /* the certificate and its key, as the server wants them: in one file */
+    struct mg_context *server; /* NULL if not running. */
+    struct dc_gw_relay *relay; /* NULL unless listening on IPv6. */
+    int cert_fd; /* A memfd with the certificate and key, which CivetWeb needs in one file. */
 };
 
 struct dc_gw_listener_spec {
-    const char *address;  /* "0.0.0.0:8443"; "[::]:8443" is IPv4 and IPv6 */
-    const char *cert_dir; /* tls.crt, tls.key */
-    uint64_t threads;     /* requests at once; as many more wait */
+    const char *address;  /* Such as "0.0.0.0:8443", or "[::]:8443" for both IPv4 and IPv6. */
+    const char *cert_dir; /* Contains tls.crt and tls.key. */
+    uint64_t threads;     /* Concurrent requests. The same number can be queued. */
     const struct mg_callbacks *callbacks;
     void *user_data;
 };
 
-/* After a failure, too, *l is to be stopped. */
+/* Starts the server. Call dc_gw_listener_stop() even if this fails. */
 int dc_gw_listen(struct dc_gw_listener *l, const struct dc_gw_listener_spec *spec,
                  struct dc_err *err);
-/* Cuts what is being sent. One that was zeroed, or never listened, is allowed. */
+/*
+ * Stops the server and aborts running transfers. Accepts a zeroed listener, or one that failed
+ * to start.
+ */
 void dc_gw_listener_stop(struct dc_gw_listener *l);
 int dc_gw_listener_port(const struct dc_gw_listener *l);
-/* Read the certificate again if it has changed. */
+/* Reloads the certificate if it has changed. */
 int dc_gw_listener_refresh(struct dc_gw_listener *l, const char *cert_dir, struct dc_err *err);
-/* For struct mg_callbacks. */
+/* The log_message callback for struct mg_callbacks. */
 int dc_gw_log_message(const struct mg_connection *conn, const char *message);

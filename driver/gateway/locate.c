@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/locate.c - to which agent a client's bytes go.
- * Field names: deploy/crds/uploads.yaml.
+ * gateway/locate.c - decides which agent receives an upload. The JSON fields are defined in
+ * deploy/crds/uploads.yaml.
  */
 #include "gateway/locate.h"
 
@@ -11,7 +11,7 @@
 #include "base/text/json.h"
 #include "base/time/clock.h"
 
-/* Clients that wait for an agent do not ask the API server more often than that. */
+/* Minimum interval between reads of the Upload while a client waits for its agent. */
 #define LOOK_EVERY_NS DC_NS_PER_S
 
 void dc_gw_locator_init(struct dc_gw_locator *l, const struct dc_gw_wanted *wanted)
@@ -38,8 +38,8 @@ static int fail_moved(struct dc_gw_locator *l, const json_t *upload, struct dc_e
 }
 
 /*
- * A controller that does not name nodes has told at least whether an agent waits. The signed token of
- * such a one is for one fill, which may be asked for anyway.
+ * Handles older controllers, which set no status.node. All agents are queried if the Upload is
+ * Ready or the token specifies a fill.
  */
 static enum dc_gw_where locate_unnamed(const struct dc_gw_locator *l, const json_t *upload)
 {
@@ -47,7 +47,10 @@ static enum dc_gw_where locate_unnamed(const struct dc_gw_locator *l, const json
                                                                           : DC_GW_NOWHERE;
 }
 
-/* What the status says; a token that names a node holds for that one alone. */
+/*
+ * Updates the location from the Upload's status. A token that specifies a node is valid only
+ * there.
+ */
 static int take_location(struct dc_gw_locator *l, const json_t *upload, struct dc_err *err)
 {
     const char *node = dc_json_str(upload, "status.node");
@@ -70,7 +73,7 @@ static int take_location(struct dc_gw_locator *l, const json_t *upload, struct d
     return 0;
 }
 
-/* Without an answer all stays as it was. */
+/* Reads the Upload again. Keeps the old location if the API server does not respond. */
 static int read_upload(struct dc_gw_locator *l, struct dc_err *err)
 {
     dc_autojson json_t *upload = NULL;

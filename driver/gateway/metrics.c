@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/metrics.c - what the gateway counts, and its /metrics, /healthz and /readyz. */
+/*
+ * gateway/metrics.c - the gateway's counters, and its /metrics, /healthz and /readyz endpoints.
+ */
 #include "gateway/metrics.h"
 
 #include <inttypes.h>
@@ -63,7 +65,7 @@ static int write_metrics(void *arg, struct dc_buf *ret, struct dc_err *err)
     return OK;
 }
 
-/* For decant doctor. */
+/* Tells `decant doctor` how long calls to the API server and to agents have been failing. */
 static int answer_failing(void *arg, struct dc_buf *ret, struct dc_err *err)
 {
     (void)arg, (void)err;

@@ -6,12 +6,15 @@
 
 #include "base/time/clock.h"
 
-/* An idle gateway makes no calls, so it would never see a peer recover. */
+/*
+ * Failures expire after this time, because an idle gateway makes no calls and would never see a
+ * peer recover.
+ */
 #define FORGET_MS 300000u
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct failures {
-    uint64_t first_ms, last_ms; /* 0: the last call succeeded */
+    uint64_t first_ms, last_ms; /* `last_ms` is 0 if the last call succeeded. */
 } failures[DC_GW_AGENTS + 1];
 
 static bool is_recent(const struct failures *f)

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/peer_health.h - how long this process has failed to reach the API server and the agents.
+ * gateway/peer_health.h - how long this process has failed to reach the API server and the
+ * agents.
  *
- * HTTP status codes do not show this, because 503 also tells a client that its volume is not ready
- * yet. Any thread may call these functions.
+ * HTTP status codes do not show this, because 503 also tells a client that its volume is not
+ * ready yet. Any thread may call these functions.
  */
 #pragma once
 #include <stdbool.h>
@@ -12,5 +13,8 @@
 enum dc_gw_peer { DC_GW_API_SERVER, DC_GW_AGENTS };
 
 void dc_gw_note_call(enum dc_gw_peer peer, bool responded);
-/* From the first to the last of the failures since the last success. 0 if none is recent. */
+/*
+ * Returns the seconds between the first and last failure since the last success, or 0 if there
+ * is no recent failure.
+ */
 uint64_t dc_gw_get_failing_s(enum dc_gw_peer peer);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/request.c - headers, bodies, answers. */
+/* gateway/request.c - reads request headers and bodies, and sends responses. */
 #include "gateway/request.h"
 
 #include <inttypes.h>
@@ -16,11 +16,11 @@
 #include "decant/log.h"
 #include "gateway/metrics.h"
 
-/* A client that sends little is not kept waiting for a full buffer. */
+/* Data from a slow client is forwarded after this time, even if the buffer is not full. */
 #define SOON_NS   DC_NS_PER_S
 #define REPLY_MAX (16u * 1024)
 #define JSON_TYPE "application/json"
-/* What is read of a body that nobody wants, so that the client sees the answer. */
+/* Limits for draining an unwanted body, which lets the client read the response. */
 #define DRAIN_BYTES (64u << 20)
 #define DRAIN_NS    (2 * DC_NS_PER_S)
 
@@ -111,7 +111,8 @@ int dc_gw_pass_on(struct dc_gw_request *r, struct dc_gw_sender *s, uint64_t max,
         if (n == 0)
             return dc_gw_sender_flush(s, err);
         if (n < 0) {
-            (void)dc_gw_sender_flush(s, &ignored); /* what has come is worth keeping */
+            /* Keep the received data, so that the client can resume. */
+            (void)dc_gw_sender_flush(s, &ignored);
             return fail_client_gone(err);
         }
         left -= (uint64_t)n;
@@ -126,14 +127,17 @@ int dc_gw_pass_on(struct dc_gw_request *r, struct dc_gw_sender *s, uint64_t max,
     }
 }
 
-/* --- Answers --- */
+/* --- Responses --- */
 
 static const char *status_text(int status)
 {
     return mg_get_response_code_text(NULL, status);
 }
 
-/* CDI's upload proxy lets all pages send. They need its token for that, which no browser adds by itself. */
+/*
+ * Like CDI's upload proxy, the virtctl paths allow any origin by default. That is safe because
+ * browsers never add the token automatically.
+ */
 static const char *allowed_origin(const struct dc_gw_request *r)
 {
     const char *given = r->gw->allow_origin;
@@ -171,7 +175,7 @@ static void write_head(struct dc_gw_request *r, int status, const char *headers,
     dc_buf_adds(b, "\r\n");
 }
 
-/* Closing with unread bytes would take the answer away from under the client's eyes. */
+/* Closing a socket with unread data resets it, and the client could lose the response. */
 static void drain_body(struct dc_gw_request *r)
 {
     uint64_t until = dc_clock_ns() + DRAIN_NS;
@@ -264,7 +268,7 @@ void dc_gw_reply(struct dc_gw_request *r, int status, const char *reason, const 
     send_text(r, status, headers, json ? JSON_TYPE : "text/plain; charset=utf-8", body);
 }
 
-/* Of the way, and of the upload itself. */
+/* Maps an error to an HTTP status. `useless` means that the uploaded content was rejected. */
 static int status_of(const struct dc_err *err, bool useless)
 {
     switch ((int)err->kind) {
@@ -305,7 +309,7 @@ void dc_gw_refuse(struct dc_gw_request *r, const struct dc_gw_sender *s,
 
     if (s && s->state)
         n = snprintf(headers, sizeof headers, "Upload-Offset: %" PRIu64 "\r\n", s->wanted);
-    if (moved) /* RFC 6750 section 3.1: ask for another token, then try again */
+    if (moved) /* Tell the client to retry with a new token. See RFC 6750 section 3.1. */
         (void)snprintf(
             headers + n, sizeof headers - (size_t)n,
             "WWW-Authenticate: Bearer realm=\"decant\", error=\"invalid_token\"\r\n");

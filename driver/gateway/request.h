@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/request.h - one request of a client: what it wants, its body, and the answer. */
+/*
+ * gateway/request.h - an HTTP request: reading its headers and body, and sending the response.
+ */
 #pragma once
 #include <civetweb.h>
 #include <stdbool.h>
@@ -10,12 +12,12 @@
 
 #define DC_GW_NAME_MAX 512
 
-/* What all requests share. */
+/* State shared by all requests. */
 struct dc_gw {
     struct dc_gw_agents *agents;
     struct dc_gw_metrics *metrics;
-    const struct dc_gw_objects *objects; /* NULL: no API server */
-    const char *allow_origin;            /* CORS; NULL: pages of others may not send */
+    const struct dc_gw_objects *objects; /* NULL without an API server. */
+    const char *allow_origin;            /* Allowed CORS origin, or NULL for the default. */
 };
 
 enum dc_gw_protocol { DC_GW_PLAIN, DC_GW_TUS, DC_GW_VIRTCTL, DC_GW_EXPORT, DC_GW_API };
@@ -26,56 +28,78 @@ struct dc_gw_request {
     const struct mg_request_info *info;
     const char *method;
     enum dc_gw_protocol protocol;
-    char upload[DC_GW_NAME_MAX];    /* "namespace/name"                                    */
-    char fill_id[128];              /* that the token is for; "": whichever                */
-    struct dc_gw_location location; /* where that is, as the token says it                 */
+    char upload[DC_GW_NAME_MAX];    /* "namespace/name" */
+    char fill_id[128];              /* From the token. Empty matches any fill. */
+    struct dc_gw_location location; /* The fill's location, from the token. */
     bool replied;
-    uint64_t body_read; /* bytes of the body so far          */
-    uint64_t sent;      /* of an exported file               */
+    uint64_t body_read; /* Request body bytes read so far. */
+    uint64_t sent;      /* Download bytes sent so far. */
     bool body_over;
-    bool continued; /* a client that waits to be asked for the body has been */
+    bool continued; /* "100 Continue" was sent, if the client expected it. */
     int status;
     char error[512]; /* The message of a 5xx response, for the log. */
 };
 
-/* Whether the first len bytes of s can be the name of an object or namespace. */
+/*
+ * Returns true if the first `len` bytes of `s` have the length and characters of a Kubernetes
+ * name.
+ */
 bool dc_gw_is_name(const char *s, size_t len);
-/* NULL: not there. */
+/* Returns a header's value, or NULL if it is missing. */
 const char *dc_gw_header(const struct dc_gw_request *r, const char *name);
-/* A header that is a number; false: it is not there, or none (*ret_wrong then). */
+/*
+ * Parses a numeric header. Returns false if it is missing or invalid, and sets `*ret_wrong` if
+ * it is invalid.
+ */
 bool dc_gw_number(const struct dc_gw_request *r, const char *name, uint64_t *ret,
                   bool *ret_wrong);
 
-/* A client that waits for it (Expect: 100-continue) is asked for the body. Once is enough. */
+/* Sends "100 Continue" if the client expects it. Safe to call repeatedly. */
 void dc_gw_want_body(struct dc_gw_request *r);
 /*
- * Bytes of the body, as they come: 0 at its end, -1 when the client has gone or the body is damaged.
+ * Reads from the request body. Returns the byte count, 0 at the end, or -1 if the body is
+ * truncated or malformed.
  */
 int dc_gw_body(struct dc_gw_request *r, void *to, size_t cap);
-/* The way to the agent; *s must be closed, whatever comes of it. */
+/* Opens a sender to the request's agent. Close `s` even on failure. */
 int dc_gw_open(const struct dc_gw_request *r, struct dc_gw_sender *s, struct dc_err *err);
-/* Hand all of the body, or at most `max` bytes, to the sender. DC_CANCELLED: the client has gone. */
+/*
+ * Forwards the request body to the agent. Fails with DC_BAD_INPUT if it exceeds `max` bytes, or
+ * DC_CANCELLED if the client disconnects.
+ */
 int dc_gw_pass_on(struct dc_gw_request *r, struct dc_gw_sender *s, uint64_t max,
                   struct dc_err *err);
 
-/* Answer with a text (JSON for those who accept only that). headers: whole lines with CRLF, or NULL. */
+/*
+ * Responds with a message, as JSON if the Accept header lists that. `headers` is NULL or
+ * CRLF-terminated header lines.
+ */
 void dc_gw_reply(struct dc_gw_request *r, int status, const char *reason, const char *headers,
                  const char *fmt, ...) __attribute__((format(printf, 5, 6)));
-/* The same for a failure: status and advice by its kind. s may be NULL; else it tells its offset. */
+/*
+ * Responds with an error, choosing the status by its kind. Adds Upload-Offset from `s`, which
+ * may be NULL.
+ */
 void dc_gw_refuse(struct dc_gw_request *r, const struct dc_gw_sender *s,
                   const struct dc_err *err);
-/* Answer with an object. */
+/* Responds with a JSON body. */
 void dc_gw_reply_json(struct dc_gw_request *r, int status, const char *headers,
                       const json_t *j);
-/* Answer with a text of any length; type: as in Content-Type. */
+/* Responds with 200 and a body of any length. `type` is its Content-Type. */
 void dc_gw_reply_document(struct dc_gw_request *r, const char *type, const char *text);
-/* Answer without a body. */
+/* Responds without a body. */
 void dc_gw_reply_empty(struct dc_gw_request *r, int status, const char *headers);
 
-/* The protocols. The request is authorized. */
+/*
+ * Handles a plain HTTP upload. This and the other upload handlers require an authorized
+ * request.
+ */
 void dc_gw_plain(struct dc_gw_request *r);
-/* The token is looked at there. False: the path is none of an export. */
+/*
+ * Handles a download, including its token check. Returns false if the path is not an exported
+ * file.
+ */
 bool dc_gw_download(struct dc_gw_request *r);
 void dc_gw_tus(struct dc_gw_request *r);
-void dc_gw_tus_options(struct dc_gw_request *r); /* needs no authorization */
+void dc_gw_tus_options(struct dc_gw_request *r); /* Needs no authorization. */
 void dc_gw_virtctl(struct dc_gw_request *r, bool async, bool form);

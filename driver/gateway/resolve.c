@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/resolve.c - names to addresses, and a thread that looks them up so that nobody else waits. */
+/*
+ * gateway/resolve.c - DNS lookups, and a background thread that keeps them out of readiness
+ * checks.
+ */
 #include "gateway/resolve.h"
 
 #include <pthread.h>
@@ -11,7 +14,7 @@
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 
-/* As often as kubelet asks whether the gateway is ready. */
+/* Matches the period of the readiness probe. */
 #define LOOK_EVERY_NS (5 * DC_NS_PER_S)
 
 void dc_gw_addresses_done(struct dc_gw_addresses *a)
@@ -30,7 +33,7 @@ int dc_gw_resolve(const char *option, const char *below, const char *name,
 
     if (!colon || colon - name > 255 || colon == name)
         return dc_fail(err, DC_BAD_INPUT, 0, "%s %s: expected HOST:PORT", option, name);
-    /* "[fd00::1]:9443": getaddrinfo() takes an address without its brackets. */
+    /* Strip the brackets from an address such as "[fd00::1]:9443" for getaddrinfo(). */
     int bare = name[0] == '[' && colon[-1] == ']';
     (void)snprintf(host, sizeof host, "%s%s%.*s", below, below[0] ? "." : "",
                    (int)(colon - name) - 2 * bare, name + bare);
@@ -45,16 +48,16 @@ int dc_gw_resolve(const char *option, const char *below, const char *name,
 
 /* --- The resolver --- */
 
-/* Of the process's thread and of its owner; the last one frees it. */
+/* Reference counted between the lookup thread and the owner. */
 struct dc_gw_resolver {
-    struct dc_opt_list names; /* the texts are argv's, which outlives all threads */
+    struct dc_opt_list names; /* The strings are from argv, which outlives all threads. */
     bool workers;
-    struct dc_monitor monitor; /* of all below */
+    struct dc_monitor monitor; /* Protects the fields below, except `thread`. */
     unsigned refs;
     bool ending, ready;
-    bool resolving;    /* which may take a minute */
-    struct dc_err why; /* not ready */
-    pthread_t thread;  /* of the owner, without the lock */
+    bool resolving;    /* A lookup is running, which can take a minute. */
+    struct dc_err why; /* Why the gateway is not ready. */
+    pthread_t thread;  /* Used only by the owner. */
 };
 
 static void unref_resolver(struct dc_gw_resolver *l)
@@ -68,7 +71,7 @@ static void unref_resolver(struct dc_gw_resolver *l)
     free(l);
 }
 
-/* What the names lead to: DC_OK: some address; else the last failure. */
+/* Sets `*ret` to DC_OK if any name resolves, and otherwise to the last error. */
 static void resolve_names(const struct dc_gw_resolver *l, struct dc_err *ret)
 {
     bool found = false;
@@ -80,12 +83,15 @@ static void resolve_names(const struct dc_gw_resolver *l, struct dc_err *ret)
         found = dc_gw_resolve("--agent", "", l->names.item[i], &a, ret) == 0;
         dc_gw_addresses_done(&a);
     }
-    /* For a Service without pods, a cluster DNS that has no upstream answers SERVFAIL. */
+    /*
+     * Worker pods need no agents, so ignore DNS errors too: a cluster DNS without an upstream
+     * returns SERVFAIL for a Service without pods.
+     */
     if (l->workers && ret->kind != DC_BAD_INPUT)
         dc_err_clear(ret);
 }
 
-/* Under the lock. */
+/* A temporary DNS failure leaves readiness unchanged. The caller holds the monitor. */
 static void update_readiness(struct dc_gw_resolver *l, const struct dc_err *found)
 {
     if (found->kind == DC_OK)

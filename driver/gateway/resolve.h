@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/resolve.h - names to addresses, and a thread that looks them up so that nobody else waits.
+ * gateway/resolve.h - DNS lookups, and a background thread that keeps them out of readiness
+ * checks.
  *
- * A resolver without an answer blocks for half a minute, and nothing can cut that short.
+ * If DNS does not respond, a lookup blocks for half a minute and cannot be cancelled.
  */
 #pragma once
 #include <netdb.h>
@@ -12,13 +13,14 @@
 #include "decant/err.h"
 
 struct dc_gw_addresses {
-    const char *port;      /* borrowed from the name     */
-    struct addrinfo *list; /* NULL: not found            */
+    const char *port;      /* Points into the name that was resolved. */
+    struct addrinfo *list; /* NULL if the lookup failed. */
 };
 
 /*
- * Look up name, HOST:PORT; below: "" or the first part of the host's name, before that of `name`.
- * Blocks. DC_BAD_INPUT; DC_NOT_FOUND: there is no such name; DC_UNAVAILABLE: nobody can say.
+ * Resolves `name` (HOST:PORT), with `below` as a subdomain unless it is empty. Blocks. Fails
+ * with DC_BAD_INPUT, with DC_NOT_FOUND if the name does not exist, or with DC_UNAVAILABLE if
+ * DNS fails.
  */
 int dc_gw_resolve(const char *option, const char *below, const char *name,
                   struct dc_gw_addresses *ret, struct dc_err *err);
@@ -27,14 +29,16 @@ void dc_gw_addresses_done(struct dc_gw_addresses *a);
 struct dc_gw_resolver;
 
 /*
- * Look the agents' names up again and again. workers: there may be pods instead, so no agent need be
- * known. The names' texts are borrowed until the process ends, for a lookup may outlive the resolver.
+ * Starts a thread that resolves the agents' names periodically. If `workers` is set, the
+ * gateway is ready even without agents. The strings in `names` must stay valid until exit,
+ * because a lookup may outlive the resolver.
  */
 int dc_gw_resolver_new(const struct dc_opt_list *names, bool workers,
                        struct dc_gw_resolver **ret, struct dc_err *err);
-void dc_gw_resolver_free(struct dc_gw_resolver *l); /* NULL is allowed; never waits */
+/* Does not wait for a running lookup. Accepts NULL. */
+void dc_gw_resolver_free(struct dc_gw_resolver *l);
 /*
- * Is any agent known, or may there be pods? As the last lookup that was answered has found; one that
- * was not changes nothing. Never waits. False: *err says why.
+ * Returns true if the last conclusive lookup found an agent, or if worker pods are in use.
+ * Otherwise `err` gives the reason. Never blocks.
  */
 bool dc_gw_resolver_ready(struct dc_gw_resolver *l, struct dc_err *err);

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/tus.c - tus resumable upload protocol 1.0.0 (https://tus.io/protocols/resumable-upload):
- * core, and the extensions creation, checksum and termination.
+ * gateway/tus.c - the tus resumable upload protocol 1.0.0
+ * (https://tus.io/protocols/resumable-upload), with the creation, checksum and termination
+ * extensions.
  *
- * A claim takes one upload, so what POST creates is where it was sent to; creating it again throws away
- * what has come. The PATCH that brings the last byte is answered when the claim is filled, also when it
- * comes once more. The metadata of an upload is in its URL, for nothing is stored here.
+ * A PVC accepts one upload, so POST returns its own path as the Location, and a second POST
+ * discards earlier data. The final PATCH returns once the PVC is populated, and may be
+ * repeated. Metadata is kept in the URL, because the gateway is stateless.
  *
- * A chunk with Upload-Checksum must not be taken before it is known to be right, so it is held in
- * memory, and may not be large.
+ * A chunk with Upload-Checksum is buffered in memory until it is verified, so its size is
+ * limited.
  */
 #include <inttypes.h>
 #include <openssl/evp.h>
@@ -25,7 +26,7 @@
 #define VERSION      "1.0.0"
 #define CHUNK_TYPE   "application/offset+octet-stream"
 #define CHECKED_MAX  (16 * DC_MIB)
-#define METADATA_MAX 2048 /* bytes: file names and types; three for one in a URL */
+#define METADATA_MAX 2048 /* Limit for Upload-Metadata. Percent-encoding can triple it. */
 enum { PRECONDITION_FAILED = 412, CHECKSUM_MISMATCH = 460 };
 
 void dc_gw_tus_options(struct dc_gw_request *r)
@@ -50,7 +51,10 @@ static const char *method_of(const struct dc_gw_request *r)
 
 /* --- Creating --- */
 
-/* As "?metadata=" with the header percent-encoded, by who creates it; what is longer is not kept. */
+/*
+ * Responds with 201. Upload-Metadata of up to METADATA_MAX bytes goes into the Location as
+ * "?metadata=".
+ */
 static void reply_created(struct dc_gw_request *r)
 {
     const char *metadata = dc_gw_header(r, "Upload-Metadata");
@@ -58,15 +62,15 @@ static void reply_created(struct dc_gw_request *r)
 
     if (metadata && strlen(metadata) <= METADATA_MAX)
         (void)mg_url_encode(metadata, coded, sizeof coded);
-    /* As the client has called us: what is in front of us may have another name. */
+    /* Use a relative Location, because a proxy in front of us may have another host name. */
     (void)snprintf(headers, sizeof headers, "Location: %s%s%s\r\nUpload-Offset: 0\r\n",
                    r->info->local_uri_raw, coded[0] ? "?metadata=" : "", coded);
     dc_gw_reply_empty(r, 201, headers);
 }
 
 /*
- * Only a raw image's size is known before its first bytes. Images with tables and compressed ones may be
- * a little larger than what they hold.
+ * Rejects uploads that clearly exceed the volume. Allows a margin, because a qcow2 or
+ * compressed image can be slightly larger than its content.
  */
 static bool is_too_large(const struct dc_gw_sender *s, uint64_t total)
 {
@@ -104,7 +108,7 @@ static void create_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
 
 /* --- Chunks --- */
 
-/* "sha1 BASE64" against "sha1:hex". */
+/* Compares an Upload-Checksum value ("sha1 BASE64") with a computed digest ("sha1:HEX"). */
 static bool is_right(const char *wanted, const char *is)
 {
     char hex[DC_DIGEST_TEXT];
@@ -224,7 +228,7 @@ static void take_chunk(struct dc_gw_request *r, struct dc_gw_sender *s)
         dc_gw_refuse(r, s, &err);
 }
 
-/* The last chunk once more, of which all is here: its answer was lost. */
+/* Returns true if the client is resending the final chunk after losing its response. */
 static bool is_repeated(const struct dc_gw_request *r, const struct dc_gw_sender *s,
                         uint64_t offset)
 {
@@ -277,9 +281,12 @@ static void patch_upload(struct dc_gw_request *r, struct dc_gw_sender *s)
         dc_gw_refuse(r, s, &err);
 }
 
-/* --- The rest --- */
+/* --- HEAD, DELETE and dispatch --- */
 
-/* What reply_created() has put into the URL. "": nothing. A header of one line, whatever a URL may hold. */
+/*
+ * Gets the metadata that reply_created() put in the URL. Yields "" unless it is printable
+ * ASCII, to prevent header injection.
+ */
 static void take_metadata(const struct dc_gw_request *r, char *ret, size_t size)
 {
     const char *query = r->info->query_string;

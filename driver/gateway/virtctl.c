@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/virtctl.c - the paths that "virtctl image-upload" and CDI's other clients use.
+ * gateway/virtctl.c - the upload paths used by `virtctl image-upload` and other CDI clients.
  *
- * They send the whole in one POST, and know which upload it is by the token alone. Whether it is an
- * archive the Upload says, not the path. 503 for a second one at a time, as they expect.
+ * They send the whole image in one POST, and identify the upload only by the token. The Upload
+ * object, not the path, determines the content type. A concurrent upload gets 503, as these
+ * clients expect.
  */
 #include <stdio.h>
 #include <string.h>
@@ -12,7 +13,7 @@
 #include "gateway/metrics.h"
 #include "gateway/request.h"
 
-/* --- The part "file" of a multipart/form-data body, as it comes. RFC 7578, RFC 2046 --- */
+/* --- Streaming the "file" part of multipart/form-data (RFC 7578, RFC 2046) --- */
 
 struct form {
     struct dc_gw_request *r;
@@ -56,7 +57,10 @@ static int on_value(const char *key, const char *value, size_t len, void *arg)
     return MG_FORM_FIELD_HANDLE_GET;
 }
 
-/* DC_BAD_INPUT: it is no such form, or has no such part. */
+/*
+ * Forwards the form's "file" part. Fails with DC_BAD_INPUT if the form is invalid or lacks that
+ * part.
+ */
 static int pass_form_on(struct dc_gw_request *r, struct dc_gw_sender *s, struct dc_err *err)
 {
     struct form f = {.r = r, .s = s};
@@ -77,7 +81,7 @@ static int pass_form_on(struct dc_gw_request *r, struct dc_gw_sender *s, struct 
     return dc_gw_sender_flush(s, err);
 }
 
-/* --- The paths --- */
+/* --- Request handlers --- */
 
 static void refuse_upload(struct dc_gw_request *r, const struct dc_gw_sender *s,
                           const struct dc_err *err)

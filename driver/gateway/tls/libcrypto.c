@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* gateway/tls/libcrypto.c - see libssl.c: a library that needs the real one, and is nothing itself. */
+/*
+ * gateway/tls/libcrypto.c - an empty shim library that pulls in the real libcrypto. See
+ * libssl.c.
+ */
 #include <openssl/crypto.h>
 
 __attribute__((visibility("default"))) unsigned long dc_gw_libcrypto(void);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * gateway/tls/libssl.c - the libssl.so and libcrypto.so that CivetWeb loads.
+ * gateway/tls/libssl.c - shims for the libssl.so and libcrypto.so that CivetWeb loads.
  *
- * CivetWeb 1.15 opens the two by these names, which only packages for developers have, and asks for a
- * function that OpenSSL 3 has under another name. These here lead to the real ones and add it. The
- * gateway finds them by its RPATH.
+ * CivetWeb 1.15 loads these unversioned names, which only development packages provide, and
+ * needs a function that OpenSSL 3 has renamed. The shims link to the real libraries and add
+ * that function. The gateway finds them through its RPATH.
  *
- * CivetWeb also gives a handler no access to its socket, so this is the one place that can let
- * the records of a write share TCP segments. perf/README.md says what downloads gain by that.
+ * CivetWeb does not expose its sockets, so this is also the only place to set TCP_CORK around
+ * large writes. See perf/README.md for the effect on downloads.
  */
 #include <errno.h>
 #include <netinet/in.h>
@@ -18,7 +18,7 @@
 
 #define PUBLIC __attribute__((visibility("default")))
 
-#undef SSL_get_peer_certificate /* a macro since OpenSSL 3.0, ssl(3) */
+#undef SSL_get_peer_certificate /* A macro since OpenSSL 3.0. */
 PUBLIC X509 *SSL_get_peer_certificate(const SSL *ssl);
 
 X509 *SSL_get_peer_certificate(const SSL *ssl)
@@ -28,10 +28,10 @@ X509 *SSL_get_peer_certificate(const SSL *ssl)
 
 static void set_cork(const SSL *ssl, int on)
 {
-    const int before = errno; /* CivetWeb asks for that of the write */
+    const int before = errno; /* CivetWeb inspects the write's errno. */
 
-    (void)setsockopt(SSL_get_fd(ssl), IPPROTO_TCP, TCP_CORK, &on,
-                     sizeof on); /* or it is slower */
+    /* Failure only costs speed. */
+    (void)setsockopt(SSL_get_fd(ssl), IPPROTO_TCP, TCP_CORK, &on, sizeof on);
     errno = before;
 }
 
