@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* web/metrics.c - counters, gauges and histograms, and their page in Prometheus' text format. */
+/* web/metrics.c - counters, gauges and histograms in the Prometheus text format. */
 #include "web/metrics.h"
 
 #include <assert.h>
@@ -19,7 +19,7 @@
 #define S  DC_NS_PER_S
 #define MS DC_NS_PER_MS
 
-/* A blank volume takes moments, a terabyte from a slow server the night. */
+/* The range covers everything from a blank volume to a terabyte from a slow server. */
 const uint64_t dc_long_bounds[DC_LONG_BOUNDS] = {
     S / 2,   S,       5 * S / 2, 5 * S,    10 * S,   30 * S,   60 * S,
     120 * S, 300 * S, 600 * S,   1800 * S, 3600 * S, 7200 * S, 21600 * S};
@@ -31,9 +31,10 @@ const uint64_t dc_short_bounds[DC_SHORT_BOUNDS] = {
 struct dc_series {
     struct dc_series *next;
     const struct dc_metric *what;
-    char values[DC_METRIC_LABELS_MAX][DC_TEXT_VALUE_MAX + 1]; /* as dc_text_value() made them */
-    _Atomic uint64_t n;        /* the value; of a histogram, the sum of all */
-    _Atomic uint64_t counts[]; /* of a histogram: within bounds[i] but not in bounds[i - 1] */
+    /* Label values, sanitised by dc_text_value(). */
+    char values[DC_METRIC_LABELS_MAX][DC_TEXT_VALUE_MAX + 1];
+    _Atomic uint64_t n;        /* The value or, for a histogram, the sum of observations. */
+    _Atomic uint64_t counts[]; /* A histogram's bucket counts, not cumulative. */
 };
 
 struct dc_family {
@@ -42,15 +43,15 @@ struct dc_family {
     const struct dc_metric *what;
     unsigned n_labels;
 
-    /* Under the owner's lock. */
-    struct dc_series *series; /* in the order they came */
-    struct dc_series *other;  /* made at start, listed once it is needed */
+    /* Protected by `owner->lock`. */
+    struct dc_series *series; /* In creation order. */
+    struct dc_series *other;  /* Preallocated overflow series, linked on first use. */
     unsigned n_series;
     bool overflowed;
 };
 
 struct dc_metrics {
-    pthread_mutex_t lock; /* of the lists; values are atomic */
+    pthread_mutex_t lock; /* Protects the lists. The values are atomic. */
     struct dc_family *families;
 };
 
@@ -65,7 +66,7 @@ int dc_metrics_new(struct dc_metrics **ret, struct dc_err *err)
     return 0;
 }
 
-/* Empty the list, and free all in it but `other`. */
+/* Empties the list and frees every series except `other`. */
 static void free_series(struct dc_family *f)
 {
     while (f->series) {
@@ -166,15 +167,15 @@ static int check_bounds(const struct dc_metric *what, struct dc_err *err)
 
 static struct dc_series *series_new(const struct dc_metric *what)
 {
-    struct dc_series *s =
-        calloc(1, sizeof *s + (what->n_bounds + 1) * sizeof s->counts[0]); /* and +Inf */
+    /* The extra bucket is +Inf. */
+    struct dc_series *s = calloc(1, sizeof *s + (what->n_bounds + 1) * sizeof s->counts[0]);
 
     if (s)
         s->what = what;
     return s;
 }
 
-/* In the list's order, under the lock. False: the name is taken. */
+/* Appends a family, or returns false if its name is taken. The caller holds `m->lock`. */
 static bool insert_family(struct dc_metrics *m, struct dc_family *fresh)
 {
     struct dc_family **at = &m->families;
@@ -203,7 +204,8 @@ int dc_metrics_add(struct dc_metrics *m, const struct dc_metric *what, struct dc
         return dc_fail(err, DC_NO_MEMORY, 0, "metric %s", what->name);
     for (unsigned i = 0; i < n_labels; i++)
         dc_text_value("other", f->other->values[i]);
-    f->overflowed = n_labels == 0; /* the only series there will be */
+    /* A family without labels uses `other` as its only series. */
+    f->overflowed = n_labels == 0;
     f->series = f->overflowed ? f->other : NULL;
 
     pthread_mutex_lock(&m->lock);
@@ -244,7 +246,9 @@ static struct dc_series *series_other(struct dc_family *f)
     return f->other;
 }
 
-/* Under the lock. wanted has the values. */
+/*
+ * Finds or creates the series with the label values of `wanted`. Requires the registry's lock.
+ */
 static struct dc_series *series_find(struct dc_family *f, const struct dc_series *wanted)
 {
     unsigned max = f->what->series_max ? f->what->series_max : SERIES_MAX;
@@ -316,7 +320,7 @@ void dc_series_observe(struct dc_series *s, uint64_t n)
     atomic_fetch_add_explicit(&s->n, n, memory_order_relaxed);
 }
 
-/* --- The page --- */
+/* --- Text output --- */
 
 static uint64_t value_of(const _Atomic uint64_t *n)
 {
@@ -325,7 +329,10 @@ static uint64_t value_of(const _Atomic uint64_t *n)
 
 #define NO_BOUND UINT_MAX
 
-/* name{label="value",le="bound"}: of bounds[bound], +Inf behind the last, or without. */
+/*
+ * Writes name{label="value",le="bound"}. `bound` is a bucket index, `n_bounds` for +Inf, or
+ * NO_BOUND to omit "le".
+ */
 static void write_name(struct dc_buf *out, const struct dc_series *s, const char *suffix,
                        unsigned bound)
 {
@@ -355,7 +362,10 @@ static void write_number(struct dc_buf *out, uint64_t n, unsigned decimals)
     dc_buf_adds(out, "\n");
 }
 
-/* The counts are read one by one, so that _count is made of them and agrees with +Inf. */
+/*
+ * Derives _count from the buckets, so that it equals the +Inf bucket despite concurrent
+ * updates.
+ */
 static void write_histogram(struct dc_buf *out, const struct dc_series *s)
 {
     const struct dc_metric *what = s->what;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* web/process.c - what this process takes, by the names that Prometheus' own clients use. */
+/* web/process.c - the standard Prometheus process_ metrics. */
 #include "web/process.h"
 
 #include <dirent.h>
@@ -60,12 +60,12 @@ static bool read_file(const char *path, char *ret, size_t size)
     if (!f)
         return false;
     size_t n = fread(ret, 1, size - 1, f);
-    (void)fclose(f); /* only read */
+    (void)fclose(f); /* Errors do not matter for a read-only file. */
     ret[n] = '\0';
     return n > 0;
 }
 
-/* The number behind n words of a line. */
+/* Skips `n` space-separated fields and parses the next as a number. */
 static bool number_behind(const char *s, unsigned n, uint64_t *ret)
 {
     for (; n > 0; n--) {
@@ -101,15 +101,16 @@ static void update_fds(const struct dc_process_metrics *p)
         while (readdir(dir))
             n++;
         (void)closedir(dir);
-        dc_series_set(dc_series_of(p->fds), n > 3 ? n - 3 : 0); /* ".", "..", and dir's own */
+        /* Exclude ".", ".." and the descriptor of `dir`. */
+        dc_series_set(dc_series_of(p->fds), n > 3 ? n - 3 : 0);
     }
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0)
         dc_series_set(dc_series_of(p->max_fds), limit.rlim_cur);
 }
 
 /*
- * Field 20 is the number of threads, field 22 the start in ticks since boot. The name, field 2, is
- * in parentheses and may hold any: field 3 begins behind the last one.
+ * Reads the thread count (field 20) and the start time in ticks since boot (field 22). Parsing
+ * starts after the last ')', because the name in field 2 may contain any character.
  */
 static bool read_stat(uint64_t *ret_threads, uint64_t *ret_start)
 {
@@ -130,7 +131,7 @@ static void update_threads(const struct dc_process_metrics *p)
         dc_series_set(dc_series_of(p->threads), n);
 }
 
-/* Once: the two clocks are not read at one moment, and a start that moves looks like a restart. */
+/* Call only once. The result jitters, and a changing start time would look like a restart. */
 static void update_start(const struct dc_process_metrics *p)
 {
     uint64_t ticks_s = (uint64_t)sysconf(_SC_CLK_TCK), n, begun;
@@ -154,7 +155,7 @@ static void update_cpu(struct dc_process_metrics *p)
     p->cpu_told = ns;
 }
 
-/* --- Outside --- */
+/* --- Public functions --- */
 
 int dc_process_metrics_add(struct dc_metrics *m, struct dc_process_metrics *ret,
                            struct dc_err *err)

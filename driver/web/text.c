@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/* web/text.c - the words and numbers of Prometheus' text format. */
+/* web/text.c - validates and formats names, labels and numbers for Prometheus. */
 #include "web/text.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-/* Not isalpha(3): that one asks the locale. */
+/* Avoids isalpha(3), which depends on the locale. */
 static bool is_word(char c, bool first, bool colon)
 {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' ||
@@ -38,8 +38,8 @@ static unsigned char byte_at(const char *s, size_t i)
 }
 
 /*
- * Bytes of the character that s begins with; 0 when it is none. By the table of well-formed
- * sequences: Unicode 15.0, table 3-7. A NUL within is no continuation, so this never reads on.
+ * Returns the length of the UTF-8 character at `s`, or 0 if it is invalid (Unicode 15.0, table
+ * 3-7). Never reads past a NUL.
  */
 static size_t measure_character(const char *s)
 {
@@ -67,7 +67,7 @@ static bool is_control(const char *s, size_t len)
     unsigned char c = byte_at(s, 0);
 
     if (len == 2 && c == 0xc2)
-        return byte_at(s, 1) < 0xa0; /* U+0080 to U+009F */
+        return byte_at(s, 1) < 0xa0; /* U+0080 to U+009F. */
     return len == 1 && ((c < ' ' && c != '\n') || c == 0x7f);
 }
 
@@ -110,7 +110,7 @@ void dc_text_number(struct dc_buf *out, uint64_t n, unsigned decimals)
     uint64_t unit = 1;
 
     for (; decimals > 0 && n % 10 == 0; decimals--)
-        n /= 10; /* 1.500 is 1.5 */
+        n /= 10; /* Drop trailing zeros. */
     for (unsigned i = 0; i < decimals; i++)
         unit *= 10;
     dc_buf_addf(out, "%" PRIu64, n / unit);

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * web/web.c - a small HTTP server for what a process tells of itself: its thread.
+ * web/web.c - a small HTTP server for metrics and health checks, based on libmicrohttpd.
  *
- *   poll: the listening socket, libmicrohttpd's epoll, the bell of stop, the next deadline
- *     -> accept -> libmicrohttpd reads the request -> web.c -> libmicrohttpd writes and closes
- *                                                  -> the background thread -> the same, later
+ * One thread polls the listening socket, libmicrohttpd's epoll descriptor and two eventfds. It
+ * runs non-blocking handlers itself, and passes the others to a background thread.
  *
- * The library's own timeout begins again with each byte that comes, and one byte in a while would
- * keep a connection for ever. So connections have their deadline here, and are shut down by it.
+ * libmicrohttpd's timeout restarts with every byte, so a slow client could hold a connection
+ * forever. This file therefore enforces an absolute deadline.
  */
 #include "web/web.h"
 
@@ -51,7 +50,7 @@ static int fail_endpoint(const char *endpoint, const char *what, struct dc_err *
                    endpoint, what);
 }
 
-/* host: without brackets. */
+/* `host` is a numeric address without brackets. */
 static bool parse_host(const char *host, bool v6, uint16_t port, struct address *ret)
 {
     struct address a = {0};
@@ -76,7 +75,7 @@ static bool parse_host(const char *host, bool v6, uint16_t port, struct address 
 static int parse_endpoint(const char *endpoint, struct address *ret, struct dc_err *err)
 {
     const char *colon = strrchr(endpoint, ':');
-    char host[INET6_ADDRSTRLEN + 2] = ""; /* and its brackets */
+    char host[INET6_ADDRSTRLEN + 2] = ""; /* With room for brackets. */
     uint64_t port;
 
     if (!colon || !dc_parse_u64(colon + 1, &port) || port > UINT16_MAX)
@@ -127,7 +126,7 @@ static int bind_to(int fd, const struct address *a, const char *endpoint, struct
 
     if (fd < 0)
         return cannot_bind(endpoint, errno, err);
-    /* Without the first, a restarted process waits for the old connections' TIME_WAIT. */
+    /* SO_REUSEADDR lets a restarted process bind despite connections in TIME_WAIT. */
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
         (a->any.sa_family == AF_INET6 &&
          setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off) != 0) ||
@@ -147,9 +146,11 @@ static int port_of(int fd, int *ret, struct dc_err *err)
 }
 
 /*
- * ADDRESS is numeric, IPv6 in brackets; "[::]" takes IPv4 too, also on a kernel without IPv6; port 0: any. *ret_fd is the
- * caller's, close-on-exec and non-blocking. Errors say what to do about them: DC_BAD_INPUT,
- * DC_BUSY when somebody else listens there, DC_DENIED, DC_UNAVAILABLE.
+ * Listens on "ADDRESS:PORT". The address is numeric, with IPv6 in brackets. "[::]" also accepts
+ * IPv4, even on a kernel without IPv6. Port 0 picks a free port.
+ *
+ * The caller owns `*ret_fd`, which is non-blocking and close-on-exec. Fails with DC_BAD_INPUT,
+ * DC_BUSY (port in use), DC_DENIED or DC_UNAVAILABLE.
  */
 static int web_listen(const char *endpoint, int *ret_fd, int *ret_port, struct dc_err *err)
 {
@@ -169,7 +170,7 @@ static int web_listen(const char *endpoint, int *ret_fd, int *ret_port, struct d
     return 0;
 }
 
-/* --- Inside of web.h: from a request to its answer --- */
+/* --- Building responses --- */
 
 #define PLAIN "text/plain; charset=utf-8"
 
@@ -242,7 +243,10 @@ static bool add_headers(struct MHD_Response *response, const struct reply *r)
             MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, r->allow) == MHD_YES);
 }
 
-/* The caller's to destroy; NULL: out of memory. Any thread. */
+/*
+ * Builds the response, which the caller destroys. Returns NULL if out of memory. Runs on either
+ * thread.
+ */
 static struct MHD_Response *web_answer(const struct dc_web_route *routes, const char *path,
                                        const char *method, unsigned *ret_status)
 {
@@ -257,7 +261,7 @@ static struct MHD_Response *web_answer(const struct dc_web_route *routes, const 
                          : NULL;
     if (!response)
         return NULL;
-    body = NULL; /* the response's now */
+    body = NULL; /* The response owns the buffer. */
     *ret_status = r.status;
     if (add_headers(response, &r))
         return response;
@@ -265,7 +269,7 @@ static struct MHD_Response *web_answer(const struct dc_web_route *routes, const 
     return NULL;
 }
 
-/* Whether its answer may have to wait. */
+/* Returns true if the handler for `path` may block. */
 static bool web_waits(const struct dc_web_route *routes, const char *path)
 {
     const struct dc_web_route *route = find_route(routes, path);
@@ -280,42 +284,45 @@ static bool web_waits(const struct dc_web_route *routes, const char *path)
 #define HEADERS_BYTES   (16u << 10)
 #define DEADLINE_NS     (10 * DC_NS_PER_S)
 
-/* How long nobody is let in when there are no file descriptors for them. */
+/* How long to stop accepting after running out of file descriptors or memory. */
 #define PAUSE_NS (DC_NS_PER_S / 10)
 
-/* Routes take a lock and print; sanitizers triple that. */
+/* Handlers need little stack, but sanitizers triple the usage. */
 #define STACK_BYTES (1u << 20)
 
 struct visitor {
-    int fd; /* the library's; -1: a free place */
+    int fd; /* Owned by libmicrohttpd. -1 if the slot is free. */
     uint64_t deadline_ns;
 };
 
 struct dc_web {
     const struct dc_web_route *routes;
     int listen_fd, port;
-    int bell;    /* rings once, to stop            */
-    int done_fd; /* rings for each answer of background */
+    int bell;    /* eventfd that stops the server thread. */
+    int done_fd; /* eventfd that signals a finished background response. */
     struct MHD_Daemon *daemon;
     struct dc_threads background;
     struct dc_channel tasks;
     pthread_t thread;
     bool runs;
 
-    /* The thread's. */
+    /* Used only by the server thread. */
     struct visitor visitors[VISITORS_MAX];
     unsigned n_visitors;
-    uint64_t pause_until_ns; /* 0: none */
+    uint64_t pause_until_ns; /* Accept no connections before this time. */
 };
 
-/* --- Answers that may have to wait are made in the background, so that nobody waits behind them --- */
+/* --- Running blocking handlers in the background --- */
 
-/* A request whose connection is suspended until its answer is there; the library asks for it once more then. */
+/*
+ * A request whose connection is suspended. When it resumes, libmicrohttpd calls on_request()
+ * again to get the response.
+ */
 struct task {
     struct dc_link link;
     struct MHD_Connection *conn;
-    const char *path, *method;     /* the connection's */
-    struct MHD_Response *response; /* NULL: none could be made, or the server stops */
+    const char *path, *method;     /* Owned by the connection. */
+    struct MHD_Response *response; /* NULL if out of memory or shutting down. */
     unsigned status;
 };
 
@@ -331,11 +338,11 @@ static void answer_tasks(void *arg, unsigned index)
         if (dc_channel_get_state(&web->tasks) == DC_CHANNEL_OPEN)
             task->response = web_answer(web->routes, task->path, task->method, &task->status);
         MHD_resume_connection(task->conn);
-        (void)eventfd_write(web->done_fd, 1); /* cannot be full */
+        (void)eventfd_write(web->done_fd, 1); /* The counter cannot overflow. */
     }
 }
 
-/* --- Visitors --- */
+/* --- Connections --- */
 
 static void visitor_put(struct dc_web *web, int fd)
 {
@@ -357,7 +364,7 @@ static void visitor_drop(struct dc_web *web, int fd)
         }
 }
 
-/* The library sees the end of the stream, and closes. */
+/* Shuts down connections past their deadline. libmicrohttpd then sees EOF and closes them. */
 static void visitors_expire(struct dc_web *web)
 {
     uint64_t now = dc_clock_ns();
@@ -367,7 +374,7 @@ static void visitors_expire(struct dc_web *web)
 
         if (v->fd < 0 || v->deadline_ns > now)
             continue;
-        (void)shutdown(v->fd, SHUT_RDWR); /* whoever is gone already has what this is for */
+        (void)shutdown(v->fd, SHUT_RDWR); /* Fails harmlessly if the peer has disconnected. */
         v->deadline_ns = now + DC_NS_PER_S;
     }
 }
@@ -385,7 +392,7 @@ static void on_visitor(void *arg, struct MHD_Connection *conn, void **ignored,
         visitor_drop(arg, info->connect_fd);
 }
 
-/* Have the connection closed behind its one answer; without any at once. */
+/* Queues the response, or closes the connection if `response` is NULL. */
 static enum MHD_Result queue_answer(struct MHD_Connection *conn, unsigned status,
                                     struct MHD_Response *response)
 {
@@ -414,7 +421,7 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *conn, const 
     struct dc_web *web = arg;
     unsigned status = 0;
 
-    /* At once, before a body: none is read, and the connection ends with the answer. */
+    /* Respond without reading any request body. The connection is closed afterwards. */
     (void)version, (void)upload, (void)upload_len;
     if (task)
         return queue_answer(conn, task->status, task->response);
@@ -446,21 +453,21 @@ static void let_in(struct dc_web *web)
     int fd =
         accept4(web->listen_fd, (struct sockaddr *)&from, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
+    /* On failure, libmicrohttpd closes `fd`. */
     if (fd >= 0)
-        (void)MHD_add_connection(web->daemon, fd, (struct sockaddr *)&from,
-                                 len); /* else it has closed fd */
+        (void)MHD_add_connection(web->daemon, fd, (struct sockaddr *)&from, len);
     else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)
         web->pause_until_ns = dc_clock_ns() + PAUSE_NS;
 }
 
-/* --- The thread --- */
+/* --- The server thread --- */
 
 static bool is_open(const struct dc_web *web, uint64_t now)
 {
     return web->n_visitors < VISITORS_MAX && now >= web->pause_until_ns;
 }
 
-/* When there is something to do without anybody asking: ms from now for poll(2), -1: never. */
+/* Returns the poll(2) timeout until the next deadline, or -1 if there is none. */
 static int wait_ms(const struct dc_web *web, uint64_t now)
 {
     uint64_t next = now < web->pause_until_ns ? web->pause_until_ns : UINT64_MAX;
@@ -491,15 +498,15 @@ static void *web_main(void *arg)
     while (!(fds[BELL].revents & POLLIN)) {
         uint64_t now = dc_clock_ns();
 
-        fds[LISTEN].fd = is_open(web, now) ? web->listen_fd : -1; /* -1 is left out */
+        fds[LISTEN].fd = is_open(web, now) ? web->listen_fd : -1; /* poll() ignores -1. */
         if (poll(fds, N, wait_ms(web, now)) < 0)
-            continue; /* EINTR; the revents are those of before */
+            continue; /* Interrupted, so `revents` is stale. */
         if (fds[DONE].revents)
             (void)eventfd_read(web->done_fd, &answers);
         if (fds[LISTEN].revents)
             let_in(web);
         visitors_expire(web);
-        (void)MHD_run(web->daemon); /* what it cannot do, it closes */
+        (void)MHD_run(web->daemon); /* It closes any connection that fails. */
     }
     return NULL;
 }
@@ -516,7 +523,7 @@ static int thread_start(struct dc_web *web, struct dc_err *err)
     return rc == 0 ? 0 : dc_fail(err, DC_NO_MEMORY, rc, "thread of the HTTP endpoint");
 }
 
-/* --- Outside --- */
+/* --- Public functions --- */
 
 static void web_stop_at(struct dc_web **web)
 {
@@ -570,10 +577,11 @@ void dc_web_stop(struct dc_web *web)
     if (!web)
         return;
     if (web->runs) {
-        (void)eventfd_write(web->bell, 1); /* cannot be full */
+        (void)eventfd_write(web->bell, 1); /* The counter cannot overflow. */
         pthread_join(web->thread, NULL);
     }
-    dc_channel_end(&web->tasks); /* the library stops only when no connection is suspended */
+    /* Resume all suspended connections, which libmicrohttpd requires before it stops. */
+    dc_channel_end(&web->tasks);
     dc_threads_join(&web->background);
     dc_channel_done(&web->tasks);
     if (web->daemon)
