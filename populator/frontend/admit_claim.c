@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * frontend/admit_claim.c - what clients of CDI leave out of a claim: its source, for which they set annotations, and what
- * the StorageProfile says.
- * Source: CDI, doc/annotations.md, pkg/controller/common/util.go; RenderPvc in pkg/controller/datavolume/util.go.
+ * frontend/admit_claim.c - completes the PVCs of CDI clients with a data source and
+ * StorageProfile defaults.
+ *
+ * See CDI's doc/annotations.md, pkg/controller/common/util.go, and RenderPvc in
+ * pkg/controller/datavolume/util.go.
  */
 #include "frontend/admit_claim.h"
 
@@ -15,7 +17,7 @@
 #include "profiles/profiles.h"
 #include "spec/spec.h"
 
-/* As in runtime/cdi_names.h. */
+/* These must match runtime/cdi_names.h. */
 #define NOTE          "cdi.kubevirt.io/storage."
 #define NOTE_TARGET   NOTE "upload.target"
 #define NOTE_SOURCE   NOTE "import.source"
@@ -24,10 +26,10 @@
 #define NOTE_CLONED   "k8s.io/CloneOf"
 
 #define LABEL_PROFILE "cdi.kubevirt.io/applyStorageProfile"
-/* Kubernetes prefers it to spec.storageClassName. */
+/* This annotation takes precedence over spec.storageClassName. */
 #define NOTE_CLASS "volume.beta.kubernetes.io/storage-class"
 
-/* --- Answers --- */
+/* --- Responses --- */
 
 static json_t *make_response(const json_t *review, bool allowed)
 {
@@ -60,20 +62,20 @@ json_t *dc_gw_admit_unchanged(const json_t *review)
     return response ? make_answer(response) : NULL;
 }
 
-/* --- The source --- */
+/* --- Adding the data source --- */
 
 enum target {
-    OTHER,   /* to be left as it is                                        */
-    UPLOAD,  /* created without a source, for an upload                    */
-    IMPORT,  /* ..., for an import                                         */
-    CLONE,   /* ..., to be cloned                                          */
-    KNOWN,   /* its source is an Upload                                    */
-    REFUSED, /* it exists, and takes no upload                             */
-    USELESS, /* its annotations name nothing to import                     */
+    OTHER,   /* Leave the PVC unchanged. */
+    UPLOAD,  /* A new PVC that needs an Upload as its source. */
+    IMPORT,  /* A new PVC that needs an Import as its source. */
+    CLONE,   /* A new PVC that needs a Clone as its source. */
+    KNOWN,   /* The PVC's source is already an Upload. */
+    REFUSED, /* An existing PVC that cannot accept an upload. */
+    USELESS, /* The import annotations are incomplete or unsupported. */
 };
 
 static const struct {
-    const char *kind, *label; /* label: as in runtime/names.h */
+    const char *kind, *label; /* The labels must match runtime/names.h. */
 } sources[] = {
     [UPLOAD] = {"Upload", DC_KUBE_GROUP "/upload-target"},
     [IMPORT] = {"Import", DC_KUBE_GROUP "/annotated-source"},
@@ -89,8 +91,8 @@ static const char *note(const json_t *claim, const char *key)
 }
 
 /*
- * One that is restored from a backup has its volume, or somebody else puts its data there. That of a DataVolume of CDI still
- * has the annotations, and may have lost its source.
+ * Returns false for a PVC that already has data or another source, such as one restored from a
+ * backup. A restored DataVolume PVC keeps CDI's annotations, but may have lost its source.
  */
 static bool is_to_be_filled(const json_t *claim)
 {
@@ -108,7 +110,9 @@ static bool is_source_known(const char *source)
     return strcmp(source, "vddk") != 0 && strcmp(source, "imageio") != 0;
 }
 
-/* "namespace/name": other provisioners take a name alone. */
+/*
+ * Requires "namespace/name", because other provisioners use this annotation with a bare name.
+ */
 static bool is_clone(const json_t *claim)
 {
     return strchr(note(claim, NOTE_CLONE), '/') && !dc_json_annotation(claim, NOTE_CLONED);
@@ -136,11 +140,11 @@ static enum target classify_claim(const json_t *claim, bool create)
         return KNOWN;
     if (!create)
         return REFUSED;
-    /* The Upload gets the claim's name, which generateName leaves open. */
+    /* The Upload is named after the PVC, so generateName is not supported. */
     return is_to_be_filled(claim) && dc_json_str(claim, "metadata.name") ? UPLOAD : OTHER;
 }
 
-/* uid: of the review, as the claim has none yet. */
+/* Builds the dataSourceRef. `uid` is the review's UID, because the PVC has none yet. */
 static json_t *make_ref(const json_t *claim, enum target target, const char *uid)
 {
     return json_pack("{ss ss so}", "apiGroup", DC_KUBE_GROUP, "kind", sources[target].kind,
@@ -203,13 +207,13 @@ json_t *dc_gw_admit_claim(const json_t *review)
     return make_answer(response);
 }
 
-/* --- Class, modes and size --- */
+/* --- Applying the StorageProfile --- */
 
-/* What one review has read. */
+/* Caches the objects read during one review. */
 struct reader {
     dc_gw_read_fn *read_object;
     void *arg;
-    json_t *objects; /* by kind and name; null: there is none */
+    json_t *objects; /* Keyed by kind and name. JSON null marks a missing object. */
     struct dc_err err;
 };
 
@@ -231,7 +235,9 @@ static const json_t *get_object(void *arg, enum dc_kube_kind kind, const char *n
     return NULL;
 }
 
-/* That of a DataVolume has the DataVolume's labels, and its size includes the overhead already. */
+/*
+ * Skips a DataVolume's PVC: it inherits the label, but its size already includes the overhead.
+ */
 static bool wants_profile(const json_t *review, const json_t *claim)
 {
     const char *label = dc_json_label(claim, LABEL_PROFILE);
@@ -240,7 +246,10 @@ static bool wants_profile(const json_t *review, const json_t *claim)
            strcmp(label, "true") == 0 && !dc_json_annotation(claim, DC_DV_NOTE_CREATED_FOR);
 }
 
-/* Its size is that of a volume, not of a disk. Some drivers refuse to restore a snapshot into another size. */
+/*
+ * Returns true if the size refers to an existing volume and needs no overhead. Some drivers
+ * cannot restore a snapshot at a different size.
+ */
 static bool keeps_size(const json_t *spec)
 {
     const json_t *ref = json_object_get(spec, "dataSourceRef");
@@ -251,7 +260,7 @@ static bool keeps_size(const json_t *spec)
            strcmp(kind, "VolumeSnapshot") == 0 || strcmp(kind, "Clone") == 0;
 }
 
-/* A DataVolume that asks for the same. */
+/* Builds a DataVolume whose spec.storage is equivalent to the PVC. */
 static json_t *make_datavolume(const json_t *claim)
 {
     json_t *storage = json_deep_copy(json_object_get(claim, "spec"));

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * frontend/admit_claim.h - the admission webhooks for the claims of CDI's clients. Pure. The paths are those of
- * deploy/cdi/virtctl/webhook.yaml.
+ * frontend/admit_claim.h - admission webhooks for the PVCs of CDI clients. They do no I/O
+ * themselves. The paths match deploy/cdi/virtctl/webhook.yaml.
  *
- * Each function returns the answer to an AdmissionReview of admission.k8s.io/v1. NULL: it is none, or no memory.
+ * Each function returns the response to an admission.k8s.io/v1 AdmissionReview, or NULL if the
+ * review is invalid or memory is short.
  */
 #pragma once
 #include "base/text/json.h"
@@ -13,27 +14,28 @@
 #define DC_GW_STORAGE_PROFILES "/storage-profiles"
 #define DC_GW_DATAVOLUMES      "/datavolumes"
 
-/* The object is admitted as it is. */
+/* Admits the object without changes. */
 json_t *dc_gw_admit_unchanged(const json_t *review);
 
 /*
- * Claims for which clients name no source, but mark them with annotations: those that virtctl image-upload creates or takes,
- * and those that import an image or clone a claim.
+ * Adds a dataSourceRef to a new PVC whose CDI annotations request an upload (as virtctl
+ * image-upload does), an import or a clone. That field cannot be set after creation.
  *
- * Nobody can name a source later: the API server asks here while such a claim is created. The source becomes an Upload of
- * the claim's own name, or an Import or Clone that no user has named. The controller creates it; it finds the claim by a label. A
- * claim that exists already and has another source, or none, cannot be marked for an upload.
+ * It refers to an Upload with the PVC's name, or to an Import or Clone with a generated name. A
+ * label tells the controller to create that object. The upload annotation is rejected on an
+ * existing PVC whose source is not an Upload.
  */
 json_t *dc_gw_admit_claim(const json_t *review);
 
 /*
- * An object without a namespace; name NULL: an array of all of the kind. *ret is a new reference, or NULL if there is no
- * such object.
+ * Reads a cluster-scoped object, or an array of all objects of the kind if `name` is NULL.
+ * `*ret` is a new reference, or NULL if the object does not exist.
  */
 typedef int dc_gw_read_fn(void *arg, enum dc_kube_kind kind, const char *name, json_t **ret,
                           struct dc_err *err);
 /*
- * New claims with the label cdi.kubevirt.io/applyStorageProfile get class, modes and size as the claim of a DataVolume with
- * spec.storage does. None is refused: if reading fails, the claim stays as it is and its creator gets a warning.
+ * Sets the StorageClass, modes and size of a new PVC labelled
+ * cdi.kubevirt.io/applyStorageProfile, as for a DataVolume with spec.storage. Never rejects the
+ * PVC: if a read fails, it is admitted unchanged with a warning.
  */
 json_t *dc_gw_apply_profile(const json_t *review, dc_gw_read_fn *read_object, void *arg);

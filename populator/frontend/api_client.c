@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* frontend/api_client.c - a thread with a loop for the API server, and those who wait for it. */
+/*
+ * frontend/api_client.c - runs the Kubernetes client on its own thread, and gives request
+ * threads blocking calls.
+ */
 #include "frontend/api_client.h"
 
 #include <pthread.h>
@@ -15,25 +18,25 @@
 #include "kube/client.h"
 
 #define ASK_MS 10000u
-/* Only storage classes are listed, and in one page. */
+/* Only StorageClasses are listed, and they must fit in one page. */
 #define LIST_MAX 10000u
 
 struct dc_gw_api_client {
     struct dc_kube_config config;
     struct dc_loop *loop;
     struct dc_kube *kube;
-    struct dc_kube_watch *watch; /* NULL: none */
+    struct dc_kube_watch *watch; /* NULL until a watch is started. */
     pthread_t thread;
     bool runs;
-    struct dc_monitor monitor; /* of the questions' over */
+    struct dc_monitor monitor; /* Protects the `over` flag of each call. */
 };
 
-/* On the stack of the one who asks, until it is over. */
+/* One API call. It lives on the stack of the waiting thread. */
 struct ask {
     struct dc_gw_api_client *r;
     struct dc_loop_work work;
     struct dc_kube_request request;
-    json_t *body; /* of the answer, or NULL */
+    json_t *body; /* The response body, or NULL. */
     enum dc_kube_answer answer;
     struct dc_err err;
     bool over;
@@ -46,7 +49,7 @@ static void *loop_main(void *arg)
 
     if (dc_loop_run(r->loop, &err) != 0) {
         dc_log_err(DC_LOG_ERROR, "gateway", "cannot continue", &err, NULL);
-        abort(); /* requests would wait for ever */
+        abort(); /* Without the loop, requests would hang forever. */
     }
     return NULL;
 }
@@ -105,7 +108,9 @@ static void on_reply(void *arg, const struct dc_kube_reply *reply)
 {
     struct ask *a = arg;
 
-    /* A copy: the one who asked is another thread, and this one is not yet done with its own. */
+    /*
+     * Make a deep copy, because this thread still uses the original when the caller wakes up.
+     */
     a->body = reply->answer == DC_KUBE_DONE ? json_deep_copy(reply->body) : NULL;
     a->answer = reply->answer;
     dc_gw_note_call(DC_GW_API_SERVER, reply->answer != DC_KUBE_UNKNOWN);
@@ -121,7 +126,7 @@ static void do_ask(struct dc_loop_work *w)
         finish_ask(a);
 }
 
-/* Until it is answered. */
+/* Posts the call to the client's thread and waits for it to finish. */
 static void await_answer(struct ask *a)
 {
     struct dc_gw_api_client *r = a->r;
@@ -160,7 +165,10 @@ int dc_gw_api_client_watch(struct dc_gw_api_client *r, const struct dc_kube_watc
     return -1;
 }
 
-/* Steals body. The answer, or NULL with *err. */
+/*
+ * Creates a review object, stealing the reference to `body`. Returns the response, or NULL with
+ * `err` set.
+ */
 static json_t *post_review(struct dc_gw_api_client *r, enum dc_kube_kind kind, json_t *body,
                            struct dc_err *err)
 {
@@ -190,7 +198,10 @@ static json_t *token_review(const char *token)
                      "TokenReview", "spec", "token", token);
 }
 
-/* user: its groups and extra go with it, for authorizers look at them. */
+/*
+ * Builds a SubjectAccessReview. It includes the user's groups and extra attributes, which
+ * authorizers may need.
+ */
 static json_t *access_review(const json_t *user, const struct dc_gw_right *right)
 {
     dc_autojson json_t *spec =
@@ -311,7 +322,7 @@ int dc_gw_get_located(void *client, enum dc_gw_kind kind, const char *name, json
 
     if (got == DC_KUBE_DONE)
         return 0;
-    /* Only the API server's own word tells that an object is gone. */
+    /* Report DC_NOT_FOUND only if the API server itself said so. */
     if (got == DC_KUBE_NOT_FOUND)
         err->kind = DC_NOT_FOUND;
     else if (err->kind == DC_NOT_FOUND || err->kind == DC_OK)

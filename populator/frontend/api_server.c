@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * frontend/api_server.c - what the API server asks the gateway: tokens for virtctl, and webhooks for claims and DataVolumes.
- * Source: Kubernetes API conventions; CDI, pkg/apiserver.
+ * frontend/api_server.c - endpoints that the API server calls: upload tokens for virtctl, and
+ * webhooks for PVCs and DataVolumes. See the Kubernetes API conventions and CDI's
+ * pkg/apiserver.
  */
 #include "frontend/server.h"
 
@@ -27,14 +28,17 @@
 #define GROUP_PATH "/apis/" GROUP "/" VERSION
 #define AUTH_MAP   "kube-system/extension-apiserver-authentication"
 
-/* An API server waits for a few of these at a time; a claim has at most 256 KiB of annotations. */
+/* The API server makes few concurrent calls, and a PVC has at most 256 KiB of annotations. */
 #define THREADS  16
 #define BODY_MAX (1u << 20)
-/* For the controller to release a deleted DataVolume; below the timeout in deploy/cdi/virtctl/webhook.yaml. */
+/*
+ * How long to wait for a deleted DataVolume to disappear. Must be below the timeout in
+ * deploy/cdi/virtctl/webhook.yaml.
+ */
 #define RELEASE_MS      4000
 #define RELEASE_LOOK_MS 50
 
-/* --- Answers --- */
+/* --- Responses --- */
 
 static void reply_status(struct dc_gw_request *r, int code, const char *reason,
                          const char *message)
@@ -57,7 +61,7 @@ static void reply_resources(struct dc_gw_request *r)
     dc_gw_reply_json(r, 200, NULL, list);
 }
 
-/* NULL: the answer has been given. */
+/* Parses the request body as a JSON object. On failure, responds with 400 and returns NULL. */
 static json_t *read_object(struct dc_gw_request *r)
 {
     dc_autobuf struct dc_buf body = DC_BUF(BODY_MAX);
@@ -78,7 +82,10 @@ static json_t *read_object(struct dc_gw_request *r)
 
 /* --- Tokens --- */
 
-/* Who asks; NULL: the answer has been given. */
+/*
+ * Authenticates a forwarded request and returns its user. On failure, sends an error and
+ * returns NULL.
+ */
 static json_t *find_user(struct dc_gw_request *r)
 {
     const struct mg_client_cert *client = r->info->client_cert;
@@ -102,7 +109,10 @@ static json_t *find_user(struct dc_gw_request *r)
     return NULL;
 }
 
-/* The API server has checked the same; whoever it forwards for, this is asked again, as of any aggregated API. */
+/*
+ * Repeats the API server's authorization check, as every aggregated API must. Sends an error if
+ * it fails.
+ */
 static bool may_create(struct dc_gw_request *r, const json_t *user, const char *ns)
 {
     const struct dc_gw_right right = {
@@ -164,9 +174,9 @@ static void create_token(struct dc_gw_request *r, const char *ns)
     reply_token(r, request, claim);
 }
 
-/* --- Paths --- */
+/* --- Routing --- */
 
-/* "GROUP_PATH/namespaces/NS/uploadtokenrequests" */
+/* Extracts NS from "GROUP_PATH/namespaces/NS/uploadtokenrequests". */
 static bool take_namespace(const char *path, char *ret, size_t size)
 {
     static const char prefix[] = GROUP_PATH "/namespaces/", suffix[] = "/" RESOURCE;
@@ -189,8 +199,9 @@ static bool is_being_released(struct dc_gw_api_client *client, const char *name)
 }
 
 /*
- * Clients of CDI create a DataVolume right after they have deleted one of that name. That one still has the finalizer of
- * cdi/datavolumes/kept_claims.c for a moment, and the API server looks for it only after admission.
+ * Delays admission while a deleted DataVolume of the same name still has our finalizer
+ * (cdi/datavolumes/kept_claims.c). CDI clients recreate a DataVolume right after deleting it,
+ * and the API server checks for conflicts only after admission.
  */
 static void await_namesake(struct dc_gw_api_client *client, const json_t *review)
 {
@@ -251,12 +262,12 @@ static int on_api_request(struct mg_connection *conn)
     return r.replied ? r.status : 500;
 }
 
-/* --- Started --- */
+/* --- Startup --- */
 
 static int accept_cert(int preverified, X509_STORE_CTX *ctx)
 {
     (void)preverified, (void)ctx;
-    return 1; /* dc_gw_front_proxy_user() looks at it, with the authority of that moment */
+    return 1; /* dc_gw_front_proxy_user() verifies the certificate against the current CA. */
 }
 
 static int init_tls(void *ssl_ctx, void *user_data)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * frontend/auth.c - may this client send to this upload?
+ * frontend/auth.c - authorizes uploads.
  *
- * Three sorts of bearer tokens: the controller's own, out of the Secret that the Upload names, which is
- * for one fill and needs no API server; those of Kubernetes, by which people act; and, for virtctl, the
- * gateways' own, see below.
+ * There are three kinds of bearer token. The controller's tokens come from the Upload's Secret,
+ * cover one fill and need no API server. Kubernetes tokens identify users. The gateway's own
+ * tokens are for virtctl.
  */
 #include <stdio.h>
 #include <string.h>
@@ -22,20 +22,22 @@
 #include "runtime/names.h"
 
 /*
- * Tokens as virtctl and other clients of CDI use them: for a claim, whatever Upload it names.
+ * Tokens for virtctl and other CDI clients refer to a PVC rather than an Upload.
  *
- * Any gateway makes them, with the key for its calls to the agents, and any takes them. They are valid for five
- * minutes, in which an upload has to begin.
+ * A gateway signs them with its client key, and every replica accepts them. The upload must
+ * begin within five minutes.
  */
 
-#define GATEWAY   "decant-gateway" /* the common name in its certificate */
+#define GATEWAY   "decant-gateway" /* Common name in the gateway's certificate. */
 #define LIFE_S    300
-#define LEEWAY_MS 10000 /* for clocks that differ */
+#define LEEWAY_MS 10000 /* Tolerance for clock skew. */
 
-/* CDI's upload proxy has 503 for every claim that takes no data, also for one that is filled. */
+/*
+ * Like CDI's upload proxy, return 503 for any PVC that accepts no data, even a populated one.
+ */
 enum { BAD_REQUEST = 400, UNAUTHORIZED = 401, UNAVAILABLE = 503 };
 
-#define CONTENT_MAX 64 /* bytes of it that are shown */
+#define CONTENT_MAX 64 /* Maximum bytes of an invalid content type to quote in an error. */
 
 int dc_gw_claim_token_make(const char *tls_dir, const char *claim, char **ret,
                            struct dc_err *err)
@@ -50,12 +52,15 @@ int dc_gw_claim_token_make(const char *tls_dir, const char *claim, char **ret,
     return dc_pass_make_from(tls_dir, text, ret, err);
 }
 
-/* Whether a gateway has signed it; *ret_claims is a new reference then. */
+/*
+ * Returns true for a PVC token signed by a gateway. `*ret_claims` is then a new reference to
+ * its payload.
+ */
 static bool is_claim_token(const char *tls_dir, const char *token, json_t **ret_claims)
 {
     dc_autofree char *text = NULL;
     dc_autojson json_t *claims = NULL;
-    struct dc_err ignored = {0}; /* it may be the controller's */
+    struct dc_err ignored = {0}; /* The caller goes on to try the other kinds of token. */
 
     if (dc_pass_check(tls_dir, GATEWAY, token, &text, &ignored) != 0 ||
         dc_json_parse(text, strlen(text), &claims, &ignored) != 0 ||
@@ -73,13 +78,13 @@ static int take_upload(struct dc_gw_request *r, const json_t *pvc, const char *c
             err, DC_NOT_FOUND, 0,
             "PVC %s does not accept uploads: its dataSourceRef does not reference an Upload",
             claim);
-    /* Both are names of the API server: at most 63 and 253 bytes. */
+    /* This fits: a namespace has at most 63 bytes, and a name 253. */
     (void)snprintf(r->upload, sizeof r->upload, "%.*s/%s", (int)strcspn(claim, "/"), claim,
                    dc_claim_source_name(pvc));
     return 0;
 }
 
-/* Of text, as HTML has it. */
+/* Appends up to `max` bytes of `text`, HTML-escaped. */
 static void write_html(const char *text, size_t max, struct dc_buf *b)
 {
     static const char *const entities[] = {
@@ -95,7 +100,10 @@ static void write_html(const char *text, size_t max, struct dc_buf *b)
     }
 }
 
-/* Whoever may change the claim has written it, and clients may show the answer on a page. */
+/*
+ * Validates the content type annotation. The error escapes it, because it is user input that
+ * clients may show on a web page.
+ */
 static int check_content(const json_t *pvc, const char *claim, struct dc_err *err)
 {
     const char *content = dc_json_annotation(pvc, DC_NOTE_CDI_CONTENT);
@@ -111,7 +119,7 @@ static int check_content(const json_t *pvc, const char *claim, struct dc_err *er
                    claim, (int)shown.len, shown.data ? shown.data : "");
 }
 
-/* Sets r->upload to the one that the token's claim names. */
+/* Validates a PVC token, and sets `r->upload` to the Upload that the PVC references. */
 static int use_claim_token(struct dc_gw_request *r, const json_t *claims, struct dc_err *err,
                            int *ret_status)
 {
@@ -139,9 +147,9 @@ static int use_claim_token(struct dc_gw_request *r, const json_t *claims, struct
     return check_content(pvc, claim, err);
 }
 
-/* --- Any token --- */
+/* --- Controller and Kubernetes tokens --- */
 
-#define CONTROLLER "decant-controller" /* the common name in its certificate */
+#define CONTROLLER "decant-controller" /* Common name in the controller's certificate. */
 #define BEARER     "Bearer "
 
 static bool copy_member(char *to, size_t size, const json_t *claims, const char *key)
@@ -151,7 +159,7 @@ static bool copy_member(char *to, size_t size, const json_t *claims, const char 
     return text[0] && (size_t)snprintf(to, size, "%s", text) < size;
 }
 
-/* A controller of an earlier version has named no node. */
+/* Copies the fill's location from the token. Tokens from older controllers have none. */
 static bool take_location(struct dc_gw_request *r, const json_t *claims)
 {
     struct dc_gw_location *p = &r->location;
@@ -164,7 +172,7 @@ static bool take_location(struct dc_gw_request *r, const json_t *claims)
             copy_member(p->agent, sizeof p->agent, claims, "agent"));
 }
 
-/* Ours: signed, for this upload, not expired. */
+/* Verifies a controller token: its signature, its expiry and the Upload that it is for. */
 static int check_pass(struct dc_gw_request *r, const char *pass, struct dc_err *err)
 {
     dc_autofree char *text = NULL;
@@ -202,7 +210,7 @@ static int check_person(struct dc_gw_request *r, const char *token, struct dc_er
                        "the token was not issued by the controller: use the one from the "
                        "Secret in the Upload's status.tokenSecret");
     }
-    /* Clients of CDI's upload proxy know no other tokens, and fetch another one after a 401. */
+    /* CDI clients use only PVC tokens, and request a new one after a 401. */
     if (!r->upload[0] && r->protocol == DC_GW_VIRTCTL)
         return dc_fail(err, DC_DENIED, 0,
                        "the token is not valid: create another UploadTokenRequest, or specify "

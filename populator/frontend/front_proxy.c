@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* frontend/front_proxy.c - who a request is from that the API server forwards, as to any aggregated API. */
+/*
+ * frontend/front_proxy.c - authenticates requests that the API server forwards to our
+ * aggregated API.
+ */
 #include "frontend/front_proxy.h"
 
 #include <ctype.h>
@@ -16,7 +19,9 @@ struct headers {
     size_t n;
 };
 
-/* The ConfigMap keeps lists as JSON texts. An empty one where there is none. */
+/*
+ * Parses a ConfigMap value as a JSON array. Returns an empty array if it is missing or invalid.
+ */
 static json_t *read_list(const json_t *config, const char *key)
 {
     const char *text = json_string_value(json_object_get(json_object_get(config, "data"), key));
@@ -28,7 +33,7 @@ static json_t *read_list(const json_t *config, const char *key)
     return json_array();
 }
 
-/* --- The API server itself --- */
+/* --- Authenticating the API server --- */
 
 static bool is_allowed(const json_t *names, const char *name)
 {
@@ -38,7 +43,7 @@ static bool is_allowed(const json_t *names, const char *name)
     json_array_foreach (names, i, allowed)
         if (json_is_string(allowed) && strcmp(json_string_value(allowed), name) == 0)
             return true;
-    return json_array_size(names) == 0; /* any that the authority has signed */
+    return json_array_size(names) == 0; /* An empty list allows any name. */
 }
 
 static int check_proxy(const json_t *config, X509 *cert, struct dc_err *err)
@@ -67,9 +72,9 @@ static int check_proxy(const json_t *config, X509 *cert, struct dc_err *err)
     return 0;
 }
 
-/* --- The user --- */
+/* --- Extracting the user --- */
 
-/* All values of the headers that config[key] lists, in that order. */
+/* Returns the values of all headers listed under `key` in the ConfigMap, in that order. */
 static json_t *collect_values(const json_t *config, const char *key, const struct headers *h)
 {
     dc_autojson json_t *names = read_list(config, key);
@@ -84,7 +89,10 @@ static json_t *collect_values(const json_t *config, const char *key, const struc
     return values;
 }
 
-/* An extra's key is in the header's name: in any case, and with %XX for what a name cannot hold. */
+/*
+ * Decodes the key of an "extra" attribute from a header name, which is percent-encoded and
+ * case-insensitive.
+ */
 static bool decode_key(const char *name, char *ret, size_t size)
 {
     int len = mg_url_decode(name, (int)strlen(name), ret, (int)size, 0);

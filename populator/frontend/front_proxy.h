@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * frontend/front_proxy.h - who a request is from that the API server forwards, as to any aggregated API.
+ * frontend/front_proxy.h - authenticates requests that the API server forwards to our
+ * aggregated API.
  *
- * The API server shows a client certificate and puts user and groups into headers. Which authority, names
- * and headers these are is in ConfigMap kube-system/extension-apiserver-authentication. Source: Kubernetes,
- * "Configure the Aggregation Layer".
+ * The API server presents a client certificate, and passes the user and groups in headers. The
+ * ConfigMap kube-system/extension-apiserver-authentication lists the CA, allowed names and
+ * headers. See "Configure the Aggregation Layer" in the Kubernetes documentation.
  */
 #pragma once
 #include <civetweb.h>
@@ -14,9 +15,12 @@
 #include "decant/err.h"
 
 /*
- * Pure but for the time, which certificates are checked against. config: that ConfigMap; cert: of the
- * client, or NULL. *ret: {"username", "groups", "uid", "extra"}, as in the status of a TokenReview.
- * DC_DENIED: it is not from the API server, or names nobody; DC_UNSUPPORTED: the cluster has no front proxy.
+ * Verifies the client's `cert` (NULL if none) against the authentication ConfigMap `config`,
+ * and extracts the user. Does no I/O. `*ret` has "username", "groups", "uid" and "extra", as in
+ * a TokenReview.
+ *
+ * Fails with DC_DENIED if the request is not from the API server or has no user, and with
+ * DC_UNSUPPORTED if the cluster has no front proxy CA.
  */
 int dc_gw_front_proxy_user(const json_t *config, X509 *cert, const struct mg_header *headers,
                            size_t n, json_t **ret, struct dc_err *err);

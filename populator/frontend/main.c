@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* frontend/main.c - decant-gateway: settings, signals. Exit codes: 0 ended, 1 cannot start, 2 wrong options. */
+/*
+ * frontend/main.c - decant-gateway: options and signal handling. Exits with 0 after a stop
+ * signal, 1 if it cannot start, and 2 for invalid options.
+ */
 #include <signal.h>
 #include <stdio.h>
 #include <time.h>
@@ -10,7 +13,7 @@
 #include "frontend/server.h"
 #include "rpc/rpc.h"
 
-/* How soon a certificate that was renewed is shown, and another TLS profile obeyed. */
+/* Interval for checking whether the certificates were renewed. */
 #define LOOK_S 10
 
 enum { EXIT_FAILED = 1, EXIT_USAGE = 2 };
@@ -123,7 +126,7 @@ static struct dc_opt *add_service(struct dc_opt *o, struct settings *s)
 
 static enum dc_opts_answer parse_options(struct settings *s, int argc, char **argv)
 {
-    struct dc_opt opts[OPTIONS] = {0}; /* the last one stays empty */
+    struct dc_opt opts[OPTIONS] = {0}; /* A zeroed entry ends the table. */
     const struct dc_program program = {
         .name = "decant-gateway", .summary = "passes uploads to the agents", .opts = opts};
 

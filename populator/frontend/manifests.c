@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * frontend/manifests.c - one document that, applied on another cluster, imports all volumes of a VolumeExport.
+ * frontend/manifests.c - generates manifests that import a VolumeExport into another cluster.
  *
- *     the agents check the token and tell the digest of each file -> Imports of these files -> what the controller has
- *         defined: claims and the workload
+ * The agents verify the token and supply each file's digest. The document contains an Import
+ * per volume, followed by the PVCs and workload from status.definitions.
  *
- * Paths, names of the objects and the choice between YAML and JSON are those of KubeVirt's exports. Field names:
- * deploy/crds/volumeexports.yaml and imports.yaml.
+ * Paths, object names and the choice of YAML or JSON follow KubeVirt's exports. The fields are
+ * defined in deploy/crds/volumeexports.yaml and imports.yaml.
  */
 #include <poll.h>
 #include <stdio.h>
@@ -23,9 +23,11 @@
 #include "kube/yaml_write.h"
 
 #define YAML "application/yaml"
-/* An object of Kubernetes has 1.5 MiB at most; indented it is longer. */
+/* A Kubernetes object is at most 1.5 MiB, but indentation makes it larger. */
 #define DOCUMENT_MAX (16u * 1024 * 1024)
-/* How long a request waits for the digests: less than the minute after which proxies and decant download give up. */
+/*
+ * How long a request waits for digests. Proxies and `decant download` time out after a minute.
+ */
 #define HOLD_MS      45000
 #define PAUSE_MIN_MS 50
 #define PAUSE_MAX_MS 1000
@@ -34,7 +36,7 @@ struct manifests {
     struct dc_gw_request *r;
     struct dc_gw_manifest_path path;
     char token[DC_GW_EXPORT_TOKEN_MAX];
-    json_t *export, *items; /* owned */
+    json_t *export, *items; /* Owned references. */
 };
 
 static json_t *name_object(const char *prefix, const struct manifests *m)
@@ -57,7 +59,10 @@ static bool add_secret(const struct manifests *m)
 
 /* --- Volumes --- */
 
-/* Closed again: only what the agent says of the file is wanted. It checks the token. */
+/*
+ * Fetches a file's metadata into `*ret`, and closes the reader again. The agent verifies the
+ * token.
+ */
 static int open_file(struct manifests *m, struct dc_gw_export_reader *ret, const char *volume,
                      const char *format, int *ret_status, struct dc_err *err)
 {
@@ -70,15 +75,21 @@ static int open_file(struct manifests *m, struct dc_gw_export_reader *ret, const
     return rc;
 }
 
-/* What the controller has recorded, for the file that is read here. NULL: nothing, and the file's own header says enough. */
+/*
+ * Builds an Import's spec.exact from the export's status. Returns NULL if nothing was recorded,
+ * and the format is then detected.
+ */
 static json_t *make_exact(const struct manifests *m, const char *volume, bool tree)
 {
     const json_t *content =
         dc_json_find(dc_json_at(m->export, "status.contents"), "name", volume);
     json_t *exact = json_deep_copy(json_object_get(content, "exact"));
 
-    if (exact &&
-        !tree) /* without it, the Import would write the qcow2 file as the disk, and fail at its size */
+    /*
+     * Disks are downloaded as qcow2. Without this, the Import would treat the file as raw and
+     * fail its size check.
+     */
+    if (exact && !tree)
         (void)dc_json_put(exact, "format", json_string("qcow2"));
     return exact;
 }
@@ -98,7 +109,7 @@ static bool add_import(const struct manifests *m, const json_t *link, const char
                      tree ? "create" : NULL, "exact", make_exact(m, volume, tree)));
 }
 
-/* A disk without the parts that are zero; or all files. */
+/* Adds the Import for one volume: qcow2 for a disk, which omits zeros, or tar for files. */
 static int add_volume(struct manifests *m, const json_t *link, const json_t *volume,
                       int *ret_status, struct dc_err *err)
 {
@@ -121,7 +132,10 @@ static int add_volume(struct manifests *m, const json_t *link, const json_t *vol
                : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
 }
 
-/* All are asked, so that all agents compute what they do not know yet. */
+/*
+ * Continues past volumes that are not ready, so that all agents compute their digests in
+ * parallel.
+ */
 static int add_volumes(struct manifests *m, const json_t *link, int *ret_status,
                        struct dc_err *err)
 {
@@ -146,7 +160,10 @@ static int add_volumes(struct manifests *m, const json_t *link, int *ret_status,
     return first.kind == DC_OK ? 0 : -1;
 }
 
-/* The first request makes the agents begin, and virtctl sends no second one unless it is told to. */
+/*
+ * Waits for the digests. The first request starts their computation, and virtctl does not retry
+ * by default.
+ */
 static int await_volumes(struct manifests *m, const json_t *link, int *ret_status,
                          struct dc_err *err)
 {
@@ -163,7 +180,7 @@ static int await_volumes(struct manifests *m, const json_t *link, int *ret_statu
     return 0;
 }
 
-/* --- Claims and the workload --- */
+/* --- PVCs and the workload --- */
 
 static bool add_definitions(const struct manifests *m, const json_t *link)
 {
@@ -182,7 +199,7 @@ static bool add_definitions(const struct manifests *m, const json_t *link)
     return true;
 }
 
-/* --- All of it --- */
+/* --- Collecting the objects --- */
 
 static int add_all(struct manifests *m, const json_t *link, int *ret_status, struct dc_err *err)
 {
@@ -200,7 +217,7 @@ static int add_all(struct manifests *m, const json_t *link, int *ret_status, str
     return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
 }
 
-/* Whoever has the token may know how it is sent. */
+/* Adds only the Secret, after an agent has verified the token. */
 static int add_secret_alone(struct manifests *m, const json_t *link, int *ret_status,
                             struct dc_err *err)
 {
@@ -231,7 +248,7 @@ static int collect_items(struct manifests *m, int *ret_status, struct dc_err *er
     return (m->path.secret ? add_secret_alone : add_all)(m, link, ret_status, err);
 }
 
-/* --- The document --- */
+/* --- Rendering the response --- */
 
 static char *write_yaml(json_t *items)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* frontend/server.c - the server, its certificate, and which request goes where. */
+/* frontend/server.c - starts the gateway, routes its requests and reloads its TLS settings. */
 #include "frontend/server.h"
 
 #include <pthread.h>
@@ -18,7 +18,7 @@
 #include "gateway/resolve.h"
 #include "profiles/profiles.h"
 
-/* --- Where a path leads --- */
+/* --- Routing --- */
 
 struct virtctl_path {
     const char *name;
@@ -31,7 +31,7 @@ static const struct virtctl_path virtctl_paths[] = {
     {"upload-archive", false, false}, {"upload-archive-async", true, false},
 };
 
-/* "/v1/upload/NAMESPACE/NAME", and nothing behind it. */
+/* Matches exactly "/v1/upload/NAMESPACE/NAME", and sets `r->upload`. */
 static bool plain_path(struct dc_gw_request *r, const char *path)
 {
     static const char prefix[] = "/v1/upload/";
@@ -59,7 +59,7 @@ static const struct virtctl_path *virtctl_path(const char *path)
     return NULL;
 }
 
-/* Which upload, for a token that does not say. */
+/* Sets `r->upload` from "?upload=NAMESPACE/NAME", for tokens that do not specify an Upload. */
 static void take_query(struct dc_gw_request *r)
 {
     const char *query = r->info->query_string;
@@ -167,7 +167,10 @@ static int on_request(struct mg_connection *conn)
 
 /* --- Start and stop --- */
 
-/* A Secret that is optional is a folder without files until somebody makes it. */
+/*
+ * Returns the first directory with a certificate. A missing optional Secret is mounted as an
+ * empty directory.
+ */
 static const char *cert_dir(const struct dc_gw_config *config)
 {
     for (size_t i = 0; i < config->certs.n; i++) {
@@ -199,7 +202,7 @@ static void report_tls_profile(void *arg, const struct dc_err *err)
     server->tls_profile_fails = true;
 }
 
-/* config NULL: there is none. */
+/* `config` is NULL if there is no CDIConfig. */
 static void set_tls_profile(struct dc_gw_server *server, const json_t *config)
 {
     struct dc_err err = {0};
@@ -279,7 +282,7 @@ static int start_api_client(struct dc_gw_server *server, struct dc_err *err)
     server->objects =
         (struct dc_gw_objects){.get = dc_gw_get_located, .arg = server->api_client};
     server->gw.objects = &server->objects;
-    dc_gw_read_tls_profile(server); /* before the first client */
+    dc_gw_read_tls_profile(server); /* Apply the profile before any client connects. */
     return 0;
 }
 
@@ -312,7 +315,7 @@ static void *stop_api(void *arg)
     return NULL;
 }
 
-/* Each looks every two seconds whether it is to end. */
+/* Stops both listeners in parallel, because each can take two seconds to notice. */
 static void stop_listeners(struct dc_gw_server *server)
 {
     pthread_t thread;
@@ -335,7 +338,8 @@ void dc_gw_stop(struct dc_gw_server *server)
     dc_gw_metrics_free(server->gw.metrics);
     dc_gw_resolver_free(server->resolver);
     dc_gw_api_client_free(server->api_client);
-    dc_gw_tls_profile_free(server->tls_profile); /* after its watch */
+    /* The API client's watch must be stopped first. */
+    dc_gw_tls_profile_free(server->tls_profile);
     dc_gw_agents_free(server->gw.agents);
     free(server);
 }

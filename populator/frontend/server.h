@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * frontend/server.h - decant-gateway: an HTTPS server that hands on what people send and download, and stores none
- * of it.
+ * frontend/server.h - decant-gateway, an HTTPS server that proxies uploads and downloads.
  *
- *   HEAD GET PUT DELETE          /v1/upload/NAMESPACE/UPLOAD    plain: curl -T, Content-Range
- *   OPTIONS POST HEAD PATCH DELETE  the same path               tus 1.0, told by Tus-Resumable
- *   HEAD GET                     /v1/export/NAMESPACE/EXPORT/volumes/VOLUME/disk.img, disk.img.gz, ...
- *   HEAD POST PUT                /v1beta1/upload[-async|-form|-form-async|-archive], /v1alpha1/...
- *                                                               as virtctl image-upload has them
+ *   /v1/upload/NAMESPACE/UPLOAD
+ *       HEAD, GET, PUT, DELETE: plain HTTP, as with curl -T and Content-Range
+ *       OPTIONS, POST, HEAD, PATCH, DELETE: tus 1.0, selected by Tus-Resumable
+ *   /v1/export/NAMESPACE/EXPORT/volumes/VOLUME/disk.img, disk.img.gz, ...
+ *       HEAD, GET: downloads
+ *   /v1beta1/upload[-async|-form|-form-async|-archive], and the same under /v1alpha1
+ *       HEAD, POST, PUT: virtctl image-upload
  *
- * Each request has a thread of the server's, reads its body no faster than the agent takes it, and has
- * three buffers. It knows nothing that another process like it would need.
+ * Each request has its own thread. An upload uses three buffers, and is read no faster than the
+ * agent accepts it. The gateway is stateless, so replicas are interchangeable.
  *
- * This folder decides who may do what, and speaks to Kubernetes; driver/gateway moves the bytes.
+ * This directory handles authorization and Kubernetes access. driver/gateway transfers the
+ * data.
  */
 #pragma once
 #include <stdatomic.h>
@@ -28,29 +30,31 @@
 struct dc_gw_api_client;
 
 struct dc_gw_config {
-    const char *listen;       /* "0.0.0.0:8443"                                            */
-    struct dc_opt_list certs; /* tls.crt, tls.key: what people see; the first that there is */
-    const char *tls_dir;      /* ca.crt, tls.crt, tls.key: for the agents                  */
-    const char *api_listen;   /* for the API server, see below; NULL: nowhere     */
-    const char *http;         /* metrics and health; NULL: nowhere                         */
-    const char *kubeconfig;   /* of the API server that knows people; NULL: see kube/config.h */
-    const char *allow_origin; /* CORS; NULL: pages of others may not send                  */
-    bool no_reviews;          /* tokens of the controller alone                            */
+    const char *listen; /* Client address, such as "0.0.0.0:8443". */
+    /* Directories with the public tls.crt and tls.key. The first with a certificate is used. */
+    struct dc_opt_list certs;
+    const char *tls_dir;    /* Contains ca.crt, tls.crt and tls.key for calling agents. */
+    const char *api_listen; /* Address for the aggregated API and webhooks, or NULL. */
+    const char *http;       /* Address for metrics and health checks, or NULL. */
+    const char *kubeconfig; /* NULL selects the default. See kube/config.h. */
+    /* Allowed CORS origin. If NULL, only the virtctl paths allow cross-origin requests. */
+    const char *allow_origin;
+    bool no_reviews; /* Run without an API server, and accept only the controller's tokens. */
     struct dc_opt_list agents;
-    const char *workers; /* HOST:PORT; NULL: no pods fill volumes */
-    uint64_t requests;   /* at once */
+    const char *workers; /* HOST:PORT of the worker pods' Service, or NULL. */
+    uint64_t requests;   /* Maximum number of concurrent requests. */
 };
 
 struct dc_gw_server {
     struct dc_gw gw;
     const struct dc_gw_config *config;
     struct dc_gw_resolver *resolver;
-    struct dc_gw_api_client *api_client; /* NULL: no API server */
-    struct dc_gw_objects objects;        /* through it */
+    struct dc_gw_api_client *api_client; /* NULL without an API server. */
+    struct dc_gw_objects objects;        /* Reads objects through `api_client`. */
     struct dc_gw_listener people, api;
-    struct dc_gw_tls_profile *tls_profile; /* of both */
-    bool tls_profile_fails;                /* it could not be read the last time */
-    atomic_bool stops;                     /* requests that wait give up */
+    struct dc_gw_tls_profile *tls_profile; /* Applies to both listeners. */
+    bool tls_profile_fails;                /* The last attempt to load the profile failed. */
+    atomic_bool stops; /* Tells waiting requests that the server is stopping. */
 };
 
 static inline struct dc_gw_server *dc_gw_server_of(const struct dc_gw_request *r)
@@ -60,39 +64,52 @@ static inline struct dc_gw_server *dc_gw_server_of(const struct dc_gw_request *r
 
 int dc_gw_start(const struct dc_gw_config *config, struct dc_gw_server **ret,
                 struct dc_err *err);
-/* Cuts what is being sent: clients go on at another process. NULL is allowed. */
+/*
+ * Stops the server and aborts running transfers, which clients can resume on another replica.
+ * Accepts NULL.
+ */
 void dc_gw_stop(struct dc_gw_server *server);
 int dc_gw_port(const struct dc_gw_server *server);
-/* Read the certificates again if they have changed. */
+/* Reloads the certificates if they have changed. */
 int dc_gw_refresh_certs(struct dc_gw_server *server, struct dc_err *err);
 /*
- * Read tlsSecurityProfile of the CDIConfig, if the gateway serves CDI's clients (api_listen). Blocks. The first of
- * several failures in a row is logged; the profile stays as it was.
+ * Loads tlsSecurityProfile from the CDIConfig, if `api_listen` is set. Blocks. On failure,
+ * keeps the old profile and logs only the first error in a row.
  */
 void dc_gw_read_tls_profile(struct dc_gw_server *server);
-/* From now on another thread does that at each change, and nobody else may. */
+/*
+ * Starts reloading the TLS profile on every change, in another thread. Do not call
+ * dc_gw_read_tls_profile() afterwards.
+ */
 int dc_gw_watch_tls_profile(struct dc_gw_server *server, struct dc_err *err);
 
-/* auth.c: may this client send to r->upload? Sets upload (for virtctl's paths) and fill_id. */
+/*
+ * Authorizes an upload request. May set `r->upload` and `r->fill_id` from the token. On
+ * failure, `*ret_status` is the HTTP status to send.
+ */
 int dc_gw_authorize(struct dc_gw_request *r, struct dc_err *err, int *ret_status);
-/* auth.c: a token for the claim "namespace/name". *ret is from malloc. */
+/* Issues an upload token for the PVC "namespace/name". The caller frees `*ret`. */
 int dc_gw_claim_token_make(const char *tls_dir, const char *claim, char **ret,
                            struct dc_err *err);
-/* manifests.c: answer, after a look at the token. False: the path is none of an export's manifests. */
+/*
+ * Handles a request for an export's manifests, including its token check. Returns false for
+ * other paths.
+ */
 bool dc_gw_manifests(struct dc_gw_request *r);
 
 /*
- * What the API server asks the gateway, at an address of its own: the API group
- * upload.cdi.kubevirt.io, from which virtctl gets its tokens, and what becomes of the claims that virtctl creates.
+ * The API server calls these endpoints on a separate address:
  *
- *   GET   /apis/upload.cdi.kubevirt.io/v1beta1                                     the resources of the group
- *   POST  /apis/upload.cdi.kubevirt.io/v1beta1/namespaces/NS/uploadtokenrequests   a token for a claim
- *   POST  /upload-targets                                                          an admission webhook
- *   POST  /storage-profiles                                                        another
- *   POST  /datavolumes                                                             one that only waits
+ *   GET   /apis/upload.cdi.kubevirt.io/v1beta1
+ *             API discovery
+ *   POST  /apis/upload.cdi.kubevirt.io/v1beta1/namespaces/NS/uploadtokenrequests
+ *             issues a PVC token for virtctl
+ *   POST  /upload-targets     webhook that adds a PVC's data source
+ *   POST  /storage-profiles   webhook that applies a StorageProfile
+ *   POST  /datavolumes        webhook that waits for a deleted DataVolume of the same name
  *
- * All of the first group comes through the API server, which says for whom: see front_proxy.h.
+ * Token requests are forwarded on behalf of a user. See front_proxy.h.
  */
 
-/* On server->config->api_listen. */
+/* Starts the listener on `server->config->api_listen`. */
 int dc_gw_api_start(struct dc_gw_server *server, struct dc_err *err);

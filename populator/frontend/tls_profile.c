@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * frontend/tls_profile.c - from a tlsSecurityProfile to the settings of each connection.
- * Source: CDI, types_tlssecurityprofile.go of its API and pkg/util/tls-crypto-watch.
+ * frontend/tls_profile.c - applies a tlsSecurityProfile to each connection. See CDI's
+ * types_tlssecurityprofile.go and pkg/util/tls-crypto-watch.
  */
 #include "frontend/tls_profile.h"
 
@@ -17,18 +17,18 @@
 
 /* The names of all ciphers that OpenSSL offers take 1.5 KiB. */
 #define CIPHERS_MAX 4096
-/* Those of the profile Intermediate, but DHE, which CDI does not serve either. */
+/* The ciphers of the Intermediate profile, without DHE, which CDI does not offer either. */
 #define INTERMEDIATE "ECDHE+AESGCM:ECDHE+CHACHA20"
 
-/* Lists are in the syntax of OpenSSL; "": its default. */
+/* The cipher lists use OpenSSL's syntax. An empty list selects its default. */
 struct limits {
     bool only_tls13;
     char tls12[CIPHERS_MAX], tls13[CIPHERS_MAX];
 };
 
 struct dc_gw_tls_profile {
-    json_t *spec;          /* what the limits were made of; NULL: no profile */
-    pthread_mutex_t mutex; /* of the limits */
+    json_t *spec;          /* The profile that `limits` was derived from, or NULL. */
+    pthread_mutex_t mutex; /* Protects `limits`. */
     struct limits limits;
 };
 
@@ -54,7 +54,7 @@ void dc_gw_tls_profile_free(struct dc_gw_tls_profile *p)
 
 /* --- Connections --- */
 
-/* OpenSSL calls this before it chooses the version and the cipher, also for a session that is resumed. */
+/* OpenSSL calls this before choosing the version and cipher, even for resumed sessions. */
 static int on_client_hello(SSL *ssl, int *alert, void *arg)
 {
     struct dc_gw_tls_profile *p = arg;
@@ -78,7 +78,10 @@ void dc_gw_tls_profile_attach(struct dc_gw_tls_profile *p, void *ssl_ctx)
 
 /* --- Profiles --- */
 
-/* By its name in OpenSSL or at the IANA, and never as an expression such as ALL. NULL: OpenSSL does not offer it. */
+/*
+ * Finds a cipher by its exact OpenSSL or IANA name, so expressions such as ALL do not match.
+ * Returns NULL if it is unavailable.
+ */
 static const SSL_CIPHER *find_cipher(const SSL_CTX *ctx, const char *name)
 {
     const STACK_OF(SSL_CIPHER) *offered = SSL_CTX_get_ciphers(ctx);
@@ -96,12 +99,12 @@ static const SSL_CIPHER *find_cipher(const SSL_CTX *ctx, const char *name)
 
 static void add_cipher(struct limits *l, const SSL_CIPHER *cipher)
 {
-    /* Those of TLS 1.3 name no key exchange. */
+    /* TLS 1.3 cipher suites specify no key exchange. */
     char *list = SSL_CIPHER_get_kx_nid(cipher) == NID_kx_any ? l->tls13 : l->tls12;
     const char *name = SSL_CIPHER_get_name(cipher);
     size_t len = strlen(list);
 
-    if (len + 1 + strlen(name) < CIPHERS_MAX) /* only repetitions fill it */
+    if (len + 1 + strlen(name) < CIPHERS_MAX) /* Only duplicates can overflow the list. */
         (void)snprintf(list + len, CIPHERS_MAX - len, "%s%s", len ? ":" : "", name);
 }
 
@@ -146,7 +149,7 @@ static int read_limits(const json_t *spec, struct limits *ret, struct dc_err *er
     const char *type = dc_json_text_or_empty(spec, "type");
     const json_t *custom = json_object_get(spec, "custom");
 
-    if (json_is_object(custom)) /* whatever the type says, as in CDI */
+    if (json_is_object(custom)) /* As in CDI, `custom` overrides `type`. */
         return read_custom(custom, ret, err);
     if (strcmp(type, "Modern") == 0)
         ret->only_tls13 = true;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * frontend/tls_profile.h - which versions of TLS and which ciphers the gateway accepts: tlsSecurityProfile of the CDIConfig.
+ * frontend/tls_profile.h - restricts TLS versions and ciphers according to the CDIConfig's
+ * tlsSecurityProfile.
  *
- * The profile may change while the gateway runs. It holds for the connections that begin afterwards.
+ * The profile can change at run time, and then applies to new connections.
  */
 #pragma once
 #include "base/text/json.h"
@@ -10,15 +11,15 @@
 
 struct dc_gw_tls_profile;
 
-/* It begins without a profile: TLS 1.2 and newer, with the ciphers of OpenSSL. */
+/* Creates the default profile: TLS 1.2 or newer, with OpenSSL's default ciphers. */
 int dc_gw_tls_profile_new(struct dc_gw_tls_profile **ret, struct dc_err *err);
-/* After the servers that obey it have stopped. NULL is allowed. */
+/* Call after the servers that use the profile have stopped. Accepts NULL. */
 void dc_gw_tls_profile_free(struct dc_gw_tls_profile *p);
 
-/* Make a server's SSL_CTX obey it, before its first connection. */
+/* Applies the profile to a server's SSL_CTX. Call before its first connection. */
 void dc_gw_tls_profile_attach(struct dc_gw_tls_profile *p, void *ssl_ctx);
 /*
- * spec: the field tlsSecurityProfile; NULL: none. A change is logged, with what of it has no effect. On failure the
- * profile stays as it was. One thread at a time.
+ * Applies a tlsSecurityProfile, or the default if `spec` is NULL. Logs changes and unsupported
+ * settings. On failure, keeps the old profile. Must not be called concurrently.
  */
 int dc_gw_tls_profile_set(struct dc_gw_tls_profile *p, const json_t *spec, struct dc_err *err);
