@@ -65,7 +65,7 @@ static enum dc_codec_at member_next(struct gzip *g, struct dc_codec_io *io, stru
     if (g->members > 0) {
         g->s.next_in = magic;
         g->s.avail_in = GZIP_MAGIC_BYTES;
-        /* Always returns "more input needed". */
+        /* The result is ignored, since two bytes are never a complete header. */
         (void)isal_read_gzip_header(&g->s, &g->header);
     }
     return DC_CODEC_INSIDE;

@@ -45,7 +45,7 @@ static int print_sum(const struct file_digest *d, const struct running_sum *s,
 
 /* --- File checksums --- */
 
-/* git's ID is the SHA-1 of "blob SIZE", a zero byte and the content. */
+/* A git blob ID is the SHA-1 of "blob SIZE", a NUL and the content. */
 int file_digest_init(struct file_digest *d, const struct file_entry *e,
                      const struct file_frame *frame, const struct file_parts *parts,
                      struct dc_err *err)

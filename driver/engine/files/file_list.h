@@ -31,7 +31,7 @@ static inline bool file_is_of_layout(enum file_kind kind)
     return kind == FILE_TEXT || kind == FILE_INDEX;
 }
 
-/* The strings are borrowed. */
+/* One entry of a file list. The strings are borrowed. */
 struct file_entry {
     enum file_kind kind;
     uint64_t size;

@@ -14,7 +14,7 @@
 /* Created in the staging directory once there is progress to resume. */
 #define DC_FILES_JOURNAL "journal"
 
-/* Whether a source of files with this URL is a single file on a web server. */
+/* Returns true if the URL refers to a single file on a web server. */
 static inline bool dc_files_is_single(const char *url)
 {
     return dc_starts_with(url, "http://") || dc_starts_with(url, "https://");

@@ -103,7 +103,7 @@ struct dc_files_fill {
     struct dc_fill_progress known;
 };
 
-/* --- Tasks --- */
+/* --- Blocking tasks --- */
 
 static void run_task(void *arg, unsigned index)
 {
@@ -197,7 +197,7 @@ static void start_checkpoint(struct dc_files_fill *f)
     start_task(f, staging_checkpoint);
 }
 
-/* All that was written so far is saved before the next archive begins. */
+/* Saves all progress and prepares for the next archive. */
 static enum files_state start_next_layer(struct dc_files_fill *f)
 {
     close_transfer(f);

@@ -52,7 +52,10 @@ int dc_files_check_meta(const struct dc_fill_spec *spec, struct dc_err *err);
 /* Applies the owner and directory mode in `spec`, where set, to an open directory. */
 int dc_files_give_directory(const struct dc_fill_spec *spec, int dir, struct dc_err *err);
 
-/* Apply the patterns, owner and modes in spec to an archive. *options borrows from spec. */
+/*
+ * Applies the patterns, owner and modes in `spec` to the archive options, which then borrow
+ * from `spec`.
+ */
 struct dc_archive_options;
 int dc_files_set_overrides(const struct dc_fill_spec *spec, struct dc_archive_options *options,
                            struct dc_err *err);

@@ -91,7 +91,7 @@ static bool is_archive(const json_t *layer)
         return strstr(type, ".tar") != NULL;
     if (unpack)
         return strcmp(unpack, "true") == 0;
-    /* The Python client of ORAS marks a folder by this type alone. */
+    /* The ORAS Python client marks a directory only by this media type. */
     return strcmp(type, OCI_LAYER "+gzip") == 0 && !dc_ends_with(name, "gz") &&
            !dc_ends_with(name, ".tar");
 }

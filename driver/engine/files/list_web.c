@@ -36,7 +36,10 @@ static bool has_size_and_version(const struct dc_source *s)
            strlen(s->info.validator) + sizeof VERSION_PREFIX <= FILE_VERSION_SIZE;
 }
 
-/* Unlike the list's digest, this version is the same for a probe, which knows no checksum. */
+/*
+ * Sets the source's version. It excludes the user's checksum, which a probe does not know, so
+ * that a probe and a fill agree.
+ */
 static int set_version(struct lister *l, const struct file_entry *e, struct dc_err *err)
 {
     dc_autofree char *text =

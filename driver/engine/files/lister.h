@@ -131,7 +131,7 @@ int lister_open_file(struct lister *l, const struct file_entry *e,
                      struct dc_err *err);
 void lister_close(struct lister *l); /* Accepts NULL. */
 
-/* --- For listers --- */
+/* --- Helpers for lister implementations --- */
 
 /* Cleanup function for DC_AUTO(). */
 void lister_close_at(struct lister **l);
@@ -146,5 +146,5 @@ int lister_ask(struct lister *l, char *url, struct dc_err *err);
 /* Returns true if `text` consists of exactly `digits` lower-case hexadecimal digits. */
 bool lister_is_hex(const char *text, size_t digits);
 
-/* Whether a file that changes during the download would fail its checksum. */
+/* Returns true if a file that changes during the download would fail its checksum. */
 bool lister_verifies_version(const struct lister *l);

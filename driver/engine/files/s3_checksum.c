@@ -15,7 +15,7 @@
 /* Above this size, computing the listed MD5 takes longer than requesting a CRC. */
 #define MD5_BYTES_MOST (16 * DC_MIB)
 
-/* The ETag of an object that was uploaded in parts ends with a dash and their number. */
+/* Returns true for a multipart upload, whose ETag ends with a dash and the number of parts. */
 static bool has_parts(const struct file_entry *e)
 {
     return strchr(e->version, '-') != NULL;

@@ -23,7 +23,7 @@
 /* A low estimate of any file system's overhead per file or directory. */
 #define ENTRY_BYTES 512u
 
-/* One pass over the list. */
+/* State of one pass over a file list. */
 struct list_walk {
     struct staging *s;
     const struct file_list *list; /* NULL selects `s->list`. */
@@ -53,7 +53,7 @@ static int walk_list(struct list_walk *w,
     return 0;
 }
 
-/* --- Whether the files can go into the target --- */
+/* --- Checking the target for conflicts and free space --- */
 
 static int check_absent(const struct staging *s, const char *name, struct dc_err *err)
 {

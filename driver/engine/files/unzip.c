@@ -195,7 +195,7 @@ static uint32_t convert_mode(const uint8_t *record, const char *name)
     return (S_ISLNK(mode) ? S_IFLNK : S_IFREG) | (mode & 0777 ? mode & 0777 : 0644);
 }
 
-/* Read the next central directory header into z->in and z->file. */
+/* Reads the next central directory header into `z->in` and `z->file`. */
 static int read_record(struct unzip *z, struct dc_err *err)
 {
     if (read_at(z, z->in, ZIP_CENTRAL_BYTES, z->directory.off, err) != 0)
@@ -211,7 +211,7 @@ static int read_record(struct unzip *z, struct dc_err *err)
     return 0;
 }
 
-/* A name that is not UTF-8 is in code page 437: APPNOTE.TXT, appendix D. */
+/* Converts a name that is not UTF-8 from code page 437 (APPNOTE.TXT, appendix D). */
 static int decode_dos_name(char path[PATH_MAX], struct dc_err *err)
 {
     static const char upper_half[128][4] = {

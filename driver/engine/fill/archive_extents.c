@@ -109,7 +109,7 @@ static int open_content(struct archive_extents *a, struct dc_err *err)
     return dc_file_sum_open(a->top, a->file, options->loop, options->waker, &a->top, err);
 }
 
-/* --- Where an extent belongs --- */
+/* --- Placing extents on the disk --- */
 
 /*
  * Returns the index of the first extent called `name` at or after `from`, or `layout->n` if

@@ -63,7 +63,7 @@ bool descriptor_begin(struct pipeline *p, const char *format, const void *head, 
     return p->extents.step != EXTENTS_NONE;
 }
 
-/* --- In an archive --- */
+/* --- Extents in an archive --- */
 
 /* Returns true if the source can be read a second time, unlike a pipe or an upload. */
 static bool can_read_again(const struct pipeline *p)

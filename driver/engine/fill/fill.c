@@ -390,7 +390,7 @@ static const struct {
     [FILL_FAILED] = {"failed", fill_stay, 0, DC_FILL_ENDED},
 };
 
-/* The only writer of f->state. */
+/* Performs a state transition. No other function may change `f->state`. */
 static void fill_enter(struct dc_fill *f, enum fill_state next)
 {
     assert(states[f->state].may_go_to & (1u << next));

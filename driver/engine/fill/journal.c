@@ -16,7 +16,7 @@
 
 #define MAGIC "decant-journal 1 "
 
-/* --- Text --- */
+/* --- Serialization --- */
 
 /*
  * With a bitmap, "volume" is stored as 0, so that older versions start over. They would
@@ -138,7 +138,7 @@ void journal_done(struct journal *j)
     *j = (struct journal){0};
 }
 
-/* --- File --- */
+/* --- File access --- */
 
 struct place {
     char *dir_copy, *name_copy;

@@ -21,7 +21,7 @@
 
 /* --- Detecting truncated images from their tables --- */
 
-/* Zero-initialise. */
+/* Initialize to zero. */
 struct probe_tables {
     struct dc_image_load *load;
     /* Table bytes counted so far, and offset of the last table counted. */

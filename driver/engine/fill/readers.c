@@ -140,7 +140,7 @@ int fill_source_open(struct dc_fill *f, struct dc_err *err)
         f->source.options.http = f->source.http;
     }
     if (dc_kind_has(kind, DC_TRAIT_LAYERS)) {
-        /* The layers are compressed, and the disk in them may be too. */
+        /* Split the memory, since both the layer and the disk in it may be compressed. */
         unpack_bytes /= 2;
         f->source.options.unpack_bytes = unpack_bytes;
         f->source.options.history_bytes =

@@ -123,7 +123,7 @@ struct read_ranges {
     uint64_t cursor; /* For READ_RANGES: end of the last range assigned to the reader. */
 };
 
-/* Give the reader its first range. */
+/* Gives the reader its first range. */
 int readers_begin(struct dc_fill *f, struct dc_err *err);
 /* Gives the reader its next range, or marks it as finished. */
 int reader_next(struct dc_fill *f, struct reader *c, struct dc_err *err);

@@ -15,7 +15,10 @@
 #include "fill/state.h"
 #include "fill/steps.h"
 
-/* Several responses may be of different versions, even if their headers are equal. */
+/*
+ * Returns true if the error may come from combining responses of different file versions, which
+ * can happen even with equal headers.
+ */
 static bool may_be_mixed(const struct dc_fill *f)
 {
     return f->source.range_outcome == DC_RANGES_JOINED &&
@@ -24,7 +27,7 @@ static bool may_be_mixed(const struct dc_fill *f)
 
 static bool needs_plain_get(const struct dc_fill *f)
 {
-    /* The window of the parts may have taken what a decoder needs. */
+    /* The reorder buffer for parallel ranges may have taken memory that a decoder needs. */
     const bool lacks_memory = f->err.kind == DC_NO_MEMORY && f->source.ahead.user;
 
     return f->source.range_policy == DC_RANGES_TESTED &&

@@ -53,13 +53,13 @@ struct sharing {
     enum sharing_role role;
     bool alone; /* Sharing has failed and is not attempted again. */
 
-    /* Leader state. */
+    /* --- Leader state --- */
     /* A new follower needs the writes in flight to complete before it can copy them. */
     bool unsettled;
     bool yields;  /* Another fill is further along. Follow it after one last checkpoint. */
     bool starved; /* Waiting for a free buffer or for a follower. */
 
-    /* Follower state, for copying missed data from the leader's target. */
+    /* --- Follower state, for copying missed data from the leader's target --- */
     struct catchup_map catchup;
     struct dc_target_copy *copy; /* The copy in progress, or NULL. */
     uint64_t copying;            /* Size of the copy in progress. */
@@ -132,7 +132,7 @@ void checkpoint_note_digest(struct dc_fill *f);
  * for the source.
  */
 bool checkpoint_must_wait(const struct dc_fill *f);
-/* Remove the journal, if there is one. */
+/* Removes the journal, if there is one. */
 int checkpoint_discard(struct dc_fill *f, struct dc_err *err);
 /* Writes the journal. Everything in the written map must have been flushed. */
 int checkpoint_save(struct dc_fill *f, struct dc_err *err);

@@ -11,14 +11,14 @@
 
 /* Reads the source's header and detects its format. */
 enum fill_state fill_read_head(struct dc_fill *f);
-/* Open the target once the source is known. */
+/* Opens the target and the sink once the source's format is known. */
 enum fill_state fill_open_target(struct dc_fill *f);
-/* Read the tables of an image, then give its clusters to the reader. */
+/* Loads the image's tables, then starts reading its clusters. */
 enum fill_state fill_read_tables(struct dc_fill *f);
 
 /* --- transfer.c --- */
 
-/* Move spans from the readers to the sink until all of them have to wait. */
+/* Moves data from the readers to the sink until it has to wait. */
 enum fill_state fill_write(struct dc_fill *f);
 /* Returns true once the whole image and the zeros after it have been queued in the sink. */
 bool fill_is_all_put(const struct dc_fill *f);

@@ -47,7 +47,7 @@ enum step {
     STEP_FAIL,
 };
 
-/* --- To the sink --- */
+/* --- Writing to the sink --- */
 
 /*
  * Pads the image's last partial block with the target's existing data, which `keep_tail` must
@@ -209,7 +209,7 @@ static int zero_put(struct dc_fill *f, struct reader *c, struct dc_span *span)
     return put_span(f, span, bytes);
 }
 
-/* --- From a reader --- */
+/* --- Pulling from a reader --- */
 
 /*
  * Returns true if an earlier run already wrote this span. A resumed stream is read from its

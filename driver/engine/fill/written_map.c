@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* fill/written_map.c - which ranges of a volume are written. */
+/* fill/written_map.c - tracks which ranges of a volume are written. */
 #include "fill/written_map.h"
 
 #include <inttypes.h>
@@ -15,7 +15,7 @@ enum {
     /* Maximum for sizes up to WRITTEN_UNSIZED. Existing journals depend on it. */
     GRANULE_USUAL = 4 * 1024 * 1024,
     GRANULES_MOST = 512 * 1024, /* 2 MiB of counters. */
-    RANGE_TEXT = 40,            /* "0123456789abcdef+0123456789abcdef " */
+    RANGE_TEXT = 40,            /* Room for "0123456789abcdef+0123456789abcdef ". */
 };
 
 int written_open(uint64_t size, bool sums, struct written_map *ret, struct dc_err *err)

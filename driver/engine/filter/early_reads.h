@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * filter/early_reads.h - extends a digest to ranges that were read before it reached them.
+ * filter/early_reads.h - checks that data read out of order matches the data hashed later.
  *
- * The tables of an image are read first, and are hashed only when the whole file passes later.
- * If the source changes in between, the digest can be right although the tables were wrong. So
- * each early read is compared with the bytes that are hashed.
+ * An image's tables are read first, but are hashed only during the later pass over the whole
+ * file. If the source changes in between, the digest could match although the tables used were
+ * wrong. Each early read is therefore compared with the bytes that are hashed.
  */
 #pragma once
 #include "decant/stage.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* filter/zero_detect.c - runs of zero bytes become ZERO spans. */
+/* filter/zero_detect.c - turns runs of zero bytes into DC_SPAN_ZERO spans. */
 #include <assert.h>
 #include <string.h>
 

@@ -59,7 +59,7 @@ enum dc_pull image_fetch(struct image_fetch *f, struct dc_stage *up, struct dc_e
     return DC_PULL_SPAN;
 }
 
-/* --- The tables --- */
+/* --- Opening and closing the loader --- */
 
 int dc_image_load_open(struct dc_stage *up, const struct dc_image_head *h,
                        const struct dc_image_load_options *options, struct dc_image_map *before,
@@ -105,7 +105,7 @@ void image_load_set_guard(struct dc_image_load *load, image_load_guard *guard, v
     load->guard_arg = arg;
 }
 
-/* --- For formats --- */
+/* --- Helpers for format implementations --- */
 
 const uint8_t *image_load_entry(const struct dc_image_load *load, unsigned which, uint64_t off,
                                 size_t len)

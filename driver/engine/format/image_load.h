@@ -70,7 +70,7 @@ void dc_image_load_close(struct dc_image_load *load); /* Accepts NULL. */
 typedef int image_load_guard(void *arg, uint64_t off, uint64_t len, struct dc_err *err);
 void image_load_set_guard(struct dc_image_load *load, image_load_guard *guard, void *arg);
 
-/* --- For formats --- */
+/* --- Helpers for format implementations --- */
 
 /* A buffered part of an allocation table. */
 struct image_table {

@@ -70,7 +70,8 @@ int map_builder_open(const struct dc_image_head *h, const struct dc_image_load_o
                      struct dc_image_map *before, struct map_builder *ret, struct dc_err *err);
 int map_builder_add(struct map_builder *b, const struct image_extent *e, struct dc_err *err);
 /*
- * Do not join the next extent with the last one, so that extents are the same in all windows.
+ * Adds the pending extent without merging it with the next, so that every pass over the tables
+ * produces the same extents.
  */
 int map_builder_cut(struct map_builder *b, struct dc_err *err);
 /* Returns true if index region `i` may have runs for this map. */

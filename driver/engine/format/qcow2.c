@@ -254,7 +254,7 @@ int qcow2_walk(struct dc_image_load *load, struct dc_err *err)
     return image_load_add(load, &e, err);
 }
 
-/* --- The format --- */
+/* --- The `dc_image_format` implementation --- */
 
 _Static_assert(sizeof(struct dc_qcow2_header) <= DC_IMAGE_OWN, "a head has room for it");
 

@@ -295,7 +295,7 @@ void qcow2_expect_again(struct qcow2_expect *e, uint64_t pos, qcow2_expect_read 
     for (uint64_t index = 0; index < entries; index += L1_PIECE / 8) {
         uint64_t n = DC_MIN(entries - index, (uint64_t)L1_PIECE / 8);
 
-        /* This part of the L1 table has not arrived yet. */
+        /* Stop at the first part of the L1 table that has not arrived yet. */
         if (e->h.l1_off + 8 * (index + n) > pos) {
             l1_push(e, index);
             break;

@@ -218,7 +218,7 @@ static bool is_footer(struct raw_end *f, const struct dc_span *span)
            (f->padding == 0 || f->total > 0 || span->len % GRAIN != 0);
 }
 
-/* Nothing may follow the footer. */
+/* Checks that no data follows the VHD footer. */
 static enum dc_pull pull_end(struct raw_end *f, struct dc_span *span, struct dc_err *err)
 {
     struct dc_span borrowed = *span;

@@ -71,9 +71,9 @@ static bool has_right_sum(const uint8_t *bytes, size_t len, size_t sum_at)
 }
 
 /*
- * The size of the disk. Virtual PC and QEMU round it to whole cylinders, but write the size
- * that the user asked for into the footer, so for their images it is computed from the
- * geometry. QEMU, block/vpc.c, vpc_ignore_current_size().
+ * Returns the disk size. Virtual PC and QEMU round it to whole cylinders but store the
+ * requested size in the footer, so the geometry is used for their images. See
+ * vpc_ignore_current_size() in QEMU's block/vpc.c.
  */
 static uint64_t volume_size(const uint8_t *footer)
 {
@@ -235,7 +235,7 @@ static bool vhd_may_end(uint64_t file_bytes, bool sure)
            sectors % 63 == 0;
 }
 
-/* Parse the end of the file: with a footer it is a fixed VHD, without one a raw image. */
+/* Parses the end of the file. With a valid footer it is a fixed VHD, and otherwise raw. */
 static int vhd_parse_more(const void *tail, size_t len, uint64_t file_bytes,
                           struct dc_image_head *h, struct dc_image_info *info,
                           struct dc_err *err)

@@ -378,7 +378,7 @@ int dc_vhdx_block(const struct dc_vhdx *v, uint64_t file_bytes, const uint8_t en
     return 0;
 }
 
-/* --- The format --- */
+/* --- The `dc_image_format` implementation --- */
 
 enum { TABLE_COVERS = 8192 }; /* Blocks covered by 64 KiB of the table. */
 

@@ -39,7 +39,7 @@ struct dc_vmdk_extent {
     char *name;
     uint64_t start, bytes; /* Disk offset and length. */
     uint64_t offset;       /* File offset of a flat extent's data. */
-    /* The remaining fields are set by dc_source_extents_survey(). */
+    /* --- Set by dc_source_extents_survey() --- */
     /* The file's offset within the concatenated extents, and its size. */
     uint64_t file_off, file_bytes;
     char validator[256];

@@ -125,7 +125,7 @@ static enum dc_pull front_pass(struct vmdk_stream *s, struct dc_err *err)
 {
     while (s->pos < front_end(s)) {
         size_t n = 0;
-        /* Tables are sector-aligned, so this reads exactly one entry. */
+        /* Skip to the tables, which are sector-aligned, then read 4-byte entries. */
         enum dc_pull got =
             s->pos < s->tables
                 ? bytes_some(s, DC_MIN(s->tables, front_end(s)) - s->pos, &n, err)
@@ -157,7 +157,7 @@ static int order_check(const struct vmdk_stream *s, struct dc_err *err)
                    s->grain.guest, s->next, s->advice);
 }
 
-/* Skip tables between the grains, and padding. */
+/* Skips the tables and padding between grains. */
 static enum dc_pull skip_pass(struct vmdk_stream *s, struct dc_err *err)
 {
     while (s->skip > 0) {

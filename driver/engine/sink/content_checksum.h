@@ -42,7 +42,7 @@ struct dc_content_sum {
     struct dc_sum sum;
 };
 
-/* "BLOCK:HEX", as in struct dc_fill_progress. */
+/* The text form is "BLOCK:HEX", as in `dc_fill_progress`. */
 #define DC_CONTENT_SUM_TEXT 48
 void dc_content_sum_write(const struct dc_content_sum *s, char ret[DC_CONTENT_SUM_TEXT]);
 bool dc_content_sum_parse(const char *text, struct dc_content_sum *ret);

@@ -273,11 +273,7 @@ enum io_request_next io_request_advance(struct io_request *s, int res, uint64_t 
         take_read(s, res > 0 && (uint64_t)res == requested);
     else if (by_range ? res != 0 : res <= 0)
         return slot_fail(s, res, requested, err);
-    else
-        /*
-         * Continue after a short write. A full file system reports its error only on the next
-         * write.
-         */
+    else /* Continue after a short write, to reach the end or the real error. */
         s->done += by_range ? requested : (uint64_t)res;
     if (s->how == IO_WRITE_ZEROS && s->done == s->zeros_end)
         s->done = find_run_end(s, s->done, true);

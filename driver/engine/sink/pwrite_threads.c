@@ -29,7 +29,7 @@ static struct sink_threads *threads_of(struct dc_sink *k)
     return (struct sink_threads *)(void *)k;
 }
 
-/* --- In the threads --- */
+/* --- In the write threads --- */
 
 static void run_requests(void *arg, unsigned index)
 {
@@ -41,7 +41,10 @@ static void run_requests(void *arg, unsigned index)
         struct io_request *s = dc_container_of(link, struct io_request, link);
 
         s->res = io_request_run(s, t->w.target, t->w.slot_bytes);
-        /* Fails only if the counter is full, in which case a wakeup is already pending. */
+        /*
+         * eventfd_write() fails only if the counter is full, in which case a wakeup is already
+         * pending.
+         */
         if (dc_channel_put(&t->done, link))
             (void)eventfd_write(t->w.k.fd, 1);
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* sink/readback.c - read back what was written, and compare its checksum. */
+/* sink/readback.c - reads the target back and verifies its checksum. */
 #include "sink/readback.h"
 
 #include <assert.h>
@@ -164,7 +164,7 @@ static void run_thread(void *arg, unsigned index)
     add_result(rb, &sum, &err);
 }
 
-/* --- In the loop --- */
+/* --- On the event loop --- */
 
 static void readback_free(struct dc_readback *rb)
 {

@@ -36,7 +36,7 @@ struct dc_target_copy {
     struct dc_target_copy_end end;
 };
 
-/* --- In the threads --- */
+/* --- In the copy threads --- */
 
 /*
  * Claims the next piece and returns its length, or 0 to stop. A destination chunk is never
@@ -204,7 +204,7 @@ static void run_thread(void *arg, unsigned index)
     add_result(r, &end);
 }
 
-/* --- In the loop --- */
+/* --- On the event loop --- */
 
 static void copy_free(struct dc_target_copy *r)
 {

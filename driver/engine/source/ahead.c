@@ -107,7 +107,7 @@ static void wake_parts(struct source_parts *p)
         dc_loop_timer_arm(p->owner->loop, &p->turn, 0);
 }
 
-/* --- One part --- */
+/* --- A single range request --- */
 
 static bool on_part_head(void *arg, const struct dc_http_head *head)
 {
@@ -244,7 +244,7 @@ static bool deserves_again(struct part *part)
     return true;
 }
 
-/* --- The queue --- */
+/* --- The queue of range requests --- */
 
 static bool can_have_parts(const struct source_http *s)
 {
@@ -475,7 +475,7 @@ static void on_turn(struct dc_loop_timer *t)
     source_http_wake(s);
 }
 
-/* --- Measuring --- */
+/* --- Measuring throughput --- */
 
 static void cancel_lagging(struct part *part)
 {
@@ -619,7 +619,7 @@ static void on_measure(struct dc_loop_timer *t)
         begin_sample(p, now_ms);
 }
 
-/* --- The source --- */
+/* --- Called by the HTTP source --- */
 
 static void begin_parts(struct source_http *s)
 {

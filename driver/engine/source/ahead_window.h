@@ -22,12 +22,12 @@ struct ahead_window {
 bool ahead_window_init(struct ahead_window *w, uint64_t start, uint64_t bytes);
 void ahead_window_done(struct ahead_window *w);
 
-/* The bytes must lie within the window. */
+/* Stores data at file offset `off`. The range must lie within the window. */
 void ahead_window_write(struct ahead_window *w, uint64_t off, const char *data, size_t len);
 /*
  * Returns the data stored at `off`, and reduces `*len` to the length that is contiguous in
  * memory.
  */
 const char *ahead_window_read(const struct ahead_window *w, uint64_t off, size_t *len);
-/* Move the window forward, and forget the bytes before `start`. */
+/* Moves the window forward and discards the data before `start`. */
 void ahead_window_advance(struct ahead_window *w, uint64_t start);

@@ -16,7 +16,7 @@
 #include "source/http_response.h"
 #include "source/http_source.h"
 
-/* --- The state --- */
+/* --- Download state --- */
 
 enum {
     /* Cap on the failure count, and thus the backoff, while other connections make progress. */

@@ -115,7 +115,7 @@ int source_object_take_answer(struct source_object *o, struct dc_err *err)
     return 0;
 }
 
-/* --- The stream --- */
+/* --- Downloading the object --- */
 
 bool source_object_asks_checksum(struct source_object *o, bool is_wanted)
 {

@@ -26,7 +26,7 @@ struct dc_version http_response_get_version(const struct dc_http_head *head)
 
     if (!etag[0] || etag[strlen(etag) - 1] == '"')
         (void)snprintf(v.etag, sizeof v.etag, "%s", etag);
-    else /* A tag without quotes is invalid, but it still reveals a change. */
+    else /* An unquoted ETag is invalid but still reveals changes, so treat it as weak. */
         (void)snprintf(v.etag, sizeof v.etag, "W/\"%.250s\"", etag);
     if (head->last_modified && !strchr(head->last_modified, '"'))
         (void)snprintf(v.date, sizeof v.date, "%s", head->last_modified);

@@ -132,9 +132,12 @@ void source_http_quiet(struct dc_loop_timer *t);
 /* Timer callback that retries or continues the download. */
 void source_http_again(struct dc_loop_timer *t);
 
-/* Whether the bytes before the current position are unlikely to be needed again. */
+/* Returns true if data before the current position is unlikely to be needed again. */
 bool source_http_reads_forward(const struct source_http *s);
-/* Whether the head cache and the standby together contain the whole file. */
+/*
+ * Returns true if the cached start of the file and the paused response together cover the whole
+ * file.
+ */
 bool source_http_can_rewind(const struct source_http *s);
 /*
  * Recovers from rejected range requests by resuming the standby response, or by failing so that

@@ -148,7 +148,7 @@ static int heed_block_sizes(struct source_nbd *s)
     return 0;
 }
 
-/* The export is open: check that its size is the expected one. */
+/* Completes the handshake, and checks that the export's size has not changed. */
 static int export_open(struct source_nbd *s)
 {
     int64_t size = nbd_get_size(s->nbd);

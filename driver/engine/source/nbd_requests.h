@@ -36,7 +36,7 @@ bool nbd_holes_add(struct nbd_holes *h, uint64_t len, bool zero, uint64_t size);
  * Returns true if `pos` is in a hole. Sets `*ret_end` to the end of that hole or data extent.
  */
 bool nbd_holes_at(const struct nbd_holes *h, uint64_t pos, uint64_t *ret_end);
-/* Forget the holes before pos. */
+/* Removes the holes that end at or before `pos`. */
 void nbd_holes_forget(struct nbd_holes *h, uint64_t pos);
 
 /*
@@ -126,5 +126,5 @@ struct source_nbd {
 
 /* Sends read requests for idle buffers. On failure, returns -1 and sets `s->err`. */
 int source_nbd_ask_more(struct source_nbd *s);
-/* Set s->err from the last error of libnbd. */
+/* Sets `s->err` from libnbd's last error. */
 void source_nbd_says(struct source_nbd *s, const char *what);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * source/nbd_socket.c - resolve, check, connect. With TLS, the thread then copies between the
- * server and libnbd.
+ * source/nbd_socket.c - connects to an NBD server in a thread, which then relays any TLS
+ * traffic.
  *
- * An NBD connection begins without TLS and switches to it (the NBD project's doc/proto.md,
- * "NBD_OPT_STARTTLS"). This is done here. libnbd then gets one end of a socket pair, with the
- * server's greeting, and sees no TLS.
+ * An NBD connection starts in plain text and upgrades to TLS ("NBD_OPT_STARTTLS" in the NBD
+ * project's doc/proto.md). This file does the upgrade. libnbd then gets one end of a socket
+ * pair, on which the server's greeting is replayed, and never sees TLS.
  */
 #include "source/nbd_requests.h"
 
@@ -157,7 +157,7 @@ static void give_result(struct nbd_socket *c, int fd, const struct dc_err *err)
     pthread_mutex_unlock(&c->lock);
 }
 
-#define GREETING 18 /* "NBDMAGIC" "IHAVEOPT", 16 bits of flags */
+#define GREETING 18 /* Size of the greeting: "NBDMAGIC", "IHAVEOPT" and 16 bits of flags. */
 #define FLAGS    3  /* NBD_FLAG_FIXED_NEWSTYLE and NBD_FLAG_NO_ZEROES, which libnbd supports. */
 
 static bool read_all(int fd, void *to, size_t len)
@@ -184,15 +184,12 @@ static int start_tls(int fd, char greeting[GREETING], struct dc_err *err)
     if (!write_all(fd, flags, sizeof flags) || !write_all(fd, option, sizeof option) ||
         !read_all(fd, reply, sizeof reply) || memcmp(reply, magic, sizeof magic) != 0)
         return dc_fail(err, DC_REMOTE, 0, "the server closed the connection before TLS");
-    if (dc_be32(reply + 12) != 1) /* NBD_REP_ACK */
+    if (dc_be32(reply + 12) != 1) /* 1 is NBD_REP_ACK. */
         return dc_fail(err, DC_DENIED, 0, "the server has no TLS; use nbd:// if that is right");
     return 0;
 }
 
-/*
- * Serve libnbd at the other end of the socket pair, until it or the server closes the
- * connection.
- */
+/* Relays between the TLS connection and libnbd's socket until either side closes. */
 static void carry(struct dc_tls_pipe *tls, int plain, const char greeting[GREETING])
 {
     /* Discarded, because start_tls() has already sent the client flags. */

@@ -162,7 +162,7 @@ static const struct archive_blob *find_blob(const struct oci_archive *a, const c
     return NULL;
 }
 
-/* --- Documents --- */
+/* --- JSON documents --- */
 
 static int check_digest(const char *wanted, const void *data, size_t len,
                         char ret[DC_OCI_DIGEST], struct dc_err *err)

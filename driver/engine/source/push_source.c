@@ -85,7 +85,7 @@ void dc_push_source_free(struct dc_push_source *in)
     free(in);
 }
 
-/* --- Under the lock --- */
+/* --- Called with the lock held --- */
 
 static uint64_t get_wanted_offset(const struct dc_push_source *in)
 {

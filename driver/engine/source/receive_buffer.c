@@ -61,7 +61,7 @@ size_t source_ring_take(struct source_ring *r, void *to, size_t cap)
     return n;
 }
 
-/* --- The buffer --- */
+/* --- Receive buffer --- */
 
 int receive_buffer_init(struct receive_buffer *in, size_t ring_bytes, unsigned keeps)
 {

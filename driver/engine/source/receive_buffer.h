@@ -29,7 +29,7 @@ bool source_ring_put(struct source_ring *r, const void *data, size_t len);
 /* Moves up to `cap` bytes to `to`, and returns the count. */
 size_t source_ring_take(struct source_ring *r, void *to, size_t cap);
 
-/* --- The buffer --- */
+/* --- Receive buffer --- */
 
 struct receive_buffer {
     struct source_ring ring;

@@ -26,8 +26,8 @@ struct dc_source_ahead;
 #define DC_SOURCE_WAITS 256
 
 /*
- * HTTP: what to do if a response that continues the file has its size, but another ETag or
- * date. Mirrors have validators of their own, and so do new versions of a file.
+ * What to do if a resumed HTTP download has the same size but a different ETag or date, which
+ * can mean either another mirror or a new version.
  */
 enum dc_other_tag {
     DC_OTHER_TAG_UNDECIDED, /* Treated as DC_OTHER_TAG_REFUSED until the caller decides. */
@@ -38,7 +38,7 @@ enum dc_other_tag {
     DC_OTHER_TAG_CHECKED,
 };
 
-/* HTTP: how a source may use range requests. */
+/* How an HTTP source may use range requests. */
 enum dc_range_policy {
     DC_RANGES_TRUSTED, /* Every seek sends a range request. */
     /* Test ranges first, and keep a paused response as a fallback (source/http_standby.h). */
@@ -85,7 +85,10 @@ struct dc_source {
     bool moved;
     /* All HTTP validators, in dc_version_print() format. If "", use `info.validator`. */
     char validators[DC_VERSION_TEXT];
-    /* Another version may have the same validators, such as a date in 1970. */
+    /*
+     * The validators are unreliable: another version may have the same ones, such as a date in
+     * 1970.
+     */
     bool has_weak_version;
     /* The checksum requested by `options.checksum`, or "" until it has been computed. */
     char digest[DC_DIGEST_TEXT];
@@ -140,8 +143,10 @@ struct dc_source_options {
      */
     struct dc_registry_client *registry;
 
-    /* The remaining options are for HTTP downloads of files in a directory tree. */
-    /* Initial range to read. A length of 0 means the whole file. */
+    /*
+     * For downloads of one file in a directory tree: the initial range to read. A length of 0
+     * means the whole file.
+     */
     uint64_t window_at, window_bytes;
     bool plain_get; /* Never send a Range header. Requires `skips`. */
     /* Do not retry 401 and 403 as if they meant "too many connections". */

@@ -22,17 +22,21 @@ enum dc_version_match {
 };
 
 /*
- * A validator that `known` lacks is not compared. One that only `seen` lacks is a difference.
+ * Compares two versions. A validator missing from `known` is ignored, but one missing only from
+ * `seen` counts as a difference.
  */
 enum dc_version_match dc_version_compare(const struct dc_version *known,
                                          const struct dc_version *seen);
 
-/* The validators as text: the ETag, the date, or both with a space between them. */
+/* A version's text form is the ETag, the date, or both separated by a space. */
 #define DC_VERSION_TEXT 320
 void dc_version_print(const struct dc_version *v, char ret[DC_VERSION_TEXT]);
 struct dc_version dc_version_parse(const char *text, uint64_t bytes);
 
-/* The value for If-Range or If-Match: a strong ETag, or else the date (RFC 9110, 13.1.5). */
+/*
+ * Returns the value for If-Range or If-Match: a strong ETag, or else the date (RFC 9110,
+ * section 13.1.5).
+ */
 const char *dc_version_get_condition(const struct dc_version *v);
 /* Returns `all`, the output of dc_version_print(), or `single` if `all` is empty. */
 const char *dc_version_choose_validators(const char *all, const char *single);

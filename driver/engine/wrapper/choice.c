@@ -11,7 +11,10 @@
 #include "registry/disk_name.h"
 #include "wrapper/extent_name.h"
 
-/* Archives with a disk hold a few files beside it; a root file system holds thousands. */
+/*
+ * Give up after this many files without a disk. A disk archive has only a few, whereas a root
+ * file system has thousands.
+ */
 enum { FILES_MOST = 256 };
 
 static void add_name(struct wrapper_choice *c, const char *path)

@@ -24,7 +24,7 @@ bool content_passes(const struct wrapper_content *c)
     return !c->reader && !c->disk->deflated && c->disk->sparse.kind == DC_TAR_DENSE;
 }
 
-/* How many bytes of a sparse file are stored in the archive before pos. */
+/* Converts an offset in the unpacked member to an offset in its stored data. */
 static uint64_t stored_before(const struct dc_wrapped *disk, uint64_t pos)
 {
     uint64_t sum = 0;
@@ -60,8 +60,8 @@ int content_seek(struct wrapper_content *c, uint64_t off, uint64_t len, struct d
     c->empty = c->pos == c->end;
     uint64_t from = stored_before(disk, off), to = stored_before(disk, c->end);
     /*
-     * A range that is a hole needs no data, but the seek also returns the buffers that `up`
-     * keeps.
+     * Seek even if the range is only a hole, because seeking also releases the buffers that
+     * upstream keeps.
      */
     return dc_stage_seek(c->up, disk->off + from, DC_MAX(to - from, 1), err);
 }

@@ -16,8 +16,8 @@ struct wrapper_content {
 };
 
 /*
- * Whether the file is delivered exactly as it is stored. `up` can then write into the caller's
- * buffers.
+ * Returns true if the member is delivered exactly as stored, so that upstream can fill the
+ * caller's buffers directly.
  */
 bool content_passes(const struct wrapper_content *c);
 /* Starts reading the member sequentially from its beginning. */

@@ -96,7 +96,7 @@ static enum dc_pull skip_pieces(struct wrapper_reader *r)
     return DC_PULL_SPAN;
 }
 
-/* An error is reported once the bytes before it are consumed. */
+/* Fills the input queue. An error is reported only after the data before it is consumed. */
 static enum dc_pull pull_pieces(struct wrapper_reader *r, struct dc_err *err)
 {
     enum dc_pull got =
@@ -110,7 +110,7 @@ static enum dc_pull pull_pieces(struct wrapper_reader *r, struct dc_err *err)
     return DC_PULL_FAIL;
 }
 
-/* Read more; at the end of a request, start the next one. */
+/* Reads more input, and requests the next range when the current one ends. */
 static enum dc_pull fill_input(struct wrapper_reader *r, struct dc_err *err)
 {
     bool far = r->total > 0 && r->skip >= SEEK_LEAST;
@@ -138,7 +138,7 @@ enum dc_pull reader_get(struct wrapper_reader *r, const uint8_t **ret, size_t *r
             return DC_PULL_SPAN;
         }
         got = fill_input(r, err);
-        /* Upstream has kept all the buffers. */
+        /* DC_PULL_SPAN without data means that upstream kept all the buffers, so wait. */
         if (!input_queue_front(&r->input) || got == DC_PULL_FAIL)
             return got == DC_PULL_SPAN ? DC_PULL_WAIT : got;
     }

@@ -46,11 +46,11 @@ void reader_use(struct wrapper_reader *r, size_t n);
  */
 enum dc_pull reader_collect(struct wrapper_reader *r, void *to, size_t want, size_t *have,
                             struct dc_err *err);
-/* Skip the next n bytes. */
+/* Skips the next `n` bytes. */
 void reader_skip(struct wrapper_reader *r, uint64_t n);
 /* After DC_PULL_END, returns true if the archive ended inside a skipped range. */
 bool reader_is_cut(const struct wrapper_reader *r);
-/* Continue at offset `off`. Only if the archive can be read by range. */
+/* Seeks to `off`. The archive must be seekable. */
 int reader_seek(struct wrapper_reader *r, uint64_t off, struct dc_err *err);
-/* Read the archive again as a stream, from its start. */
+/* Rewinds the archive and switches to sequential reading. */
 int reader_restart(struct wrapper_reader *r, struct dc_err *err);

@@ -518,7 +518,7 @@ static enum dc_pull wrapper_pull(struct dc_stage *st, struct dc_span *span, stru
     return w->holds ? DC_PULL_END : dc_wrapper_finish(st, err);
 }
 
-/* --- A disk of several files --- */
+/* --- Multi-file disks --- */
 
 /* A stage that forwards the disk and then reads the rest of the archive. */
 struct wrapper_rest {

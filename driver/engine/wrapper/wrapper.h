@@ -98,7 +98,7 @@ enum dc_pull dc_wrapper_find(struct dc_stage *st, struct dc_wrapped **ret, struc
 int dc_wrapper_open_known(struct dc_stage *up, const struct dc_wrapper_options *options,
                           struct dc_wrapped *disk, struct dc_stage **ret, struct dc_err *err);
 
-/* --- A disk of several files --- */
+/* --- Multi-file disks --- */
 
 #define DC_JOIN_CHUNKS                                                                         \
     "%.200s is a chunk of a disk, and only VMDK images in a tar are read so; join all pieces " \

@@ -24,7 +24,7 @@ enum {
     ZIP_XZ = 95
 };
 
-/* Sizes of headers without their names and extra fields, and the largest size with them. */
+/* Fixed sizes of the headers, and the maximum size including variable-length fields. */
 enum { ZIP_LOCAL_BYTES = 30, ZIP_CENTRAL_BYTES = 46, ZIP_HEADER_MOST = 46 + 3 * 65535 };
 
 struct zip_file {
