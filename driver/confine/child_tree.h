@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * confine/child_tree.h - a child that reads the files below its working directory for its
- * parent.
- */
+/* confine/child_tree.h - serves the files under the child's working directory to the parent. */
 #pragma once
 #include "decant/err.h"
 

@@ -34,8 +34,10 @@ enum dc_confinement {
 };
 #define DC_CONFINEMENT_WORDS "auto|required|off"
 
-/* Sandbox features, any of which a kernel or container runtime may lack. */
-/* chroot into the target directory. */
+/*
+ * Sandbox features, any of which a kernel or container runtime may lack. DIRECTORY is a chroot
+ * into the target directory.
+ */
 #define DC_CONFINE_PARTS(X)                                             \
     X(PROCESS, "process")           /* A separate process. */           \
     X(USER, "user")                 /* A non-root user. */              \

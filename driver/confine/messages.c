@@ -16,7 +16,7 @@
 #include "base/text/text.h"
 #include "decant/cleanup.h"
 
-/* --- Errors and engines --- */
+/* --- Encoding errors and I/O engine names --- */
 
 static const char *const engines[] = {NULL, "uring", "threads", "archive"};
 

@@ -20,7 +20,7 @@
 #define DC_GW_AHEAD 4 /* Maximum number of ReadExport calls in flight. */
 
 struct dc_gw_export_piece {
-    /* The call has started; it has completed. The reader's monitor protects `over`. */
+    /* `asked` is set when the call starts. `over` is set, under the lock, when it completes. */
     bool asked, over;
     uint64_t offset, length; /* In bytes, or in pieces if the reader's `by_piece` is set. */
     Decant__V1alpha1__ReadExportResponse *got;

@@ -28,7 +28,7 @@ struct dc_gw_request {
     const struct mg_request_info *info;
     const char *method;
     enum dc_gw_protocol protocol;
-    char upload[DC_GW_NAME_MAX];    /* "namespace/name" */
+    char upload[DC_GW_NAME_MAX];    /* The Upload or VolumeExport, as "namespace/name". */
     char fill_id[128];              /* From the token. Empty matches any fill. */
     struct dc_gw_location location; /* The fill's location, from the token. */
     bool replied;

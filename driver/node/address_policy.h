@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/address_policy.h - which addresses the sources of this agent may resolve to. */
+/* node/address_policy.h - restricts the addresses that sources may resolve to. */
 #pragma once
 #include "decant/err.h"
 #include "decant/source.h"

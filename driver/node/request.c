@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/*
- * node/request.c - checks what StartFill and StartExport ask for, and turns it into the
- * engine's and CSI's types.
- */
+/* node/request.c - validates fill and export requests and converts them to internal types. */
 #include "node/request.h"
 
 #include <stdlib.h>

@@ -3,8 +3,7 @@
 #pragma once
 
 /*
- * On a slow link, one message takes long although bytes keep arriving. So silence is detected
- * by the channel's keepalive, within 30 s. This deadline is for a peer that responds to pings
- * while its storage hangs.
+ * Deadline for data transfers. It is long because one message can take minutes on a slow link.
+ * Keepalive detects a dead peer within 30 s, so this only catches a peer whose storage hangs.
  */
 #define DC_RPC_TRANSFER_MS 600000u

@@ -93,9 +93,8 @@ static int bind_path(struct dc_rpc_unix *u, mode_t mode, struct dc_err *err)
         return dc_fail(err, DC_DEVICE, errno, "unix socket");
     /*
      * bind() creates the file with the socket's mode, so it is never too permissive, even
-     * briefly.
+     * briefly. chmod() then restores the bits that the umask cleared.
      */
-    /* Undo the umask. */
     if (fchmod(u->fd, mode) != 0 ||
         bind(u->fd, (struct sockaddr *)&u->addr, sizeof u->addr) != 0 ||
         (mode != 0600 && chmod(u->addr.sun_path, mode) != 0) || listen(u->fd, BACKLOG) != 0 ||

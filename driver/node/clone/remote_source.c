@@ -114,7 +114,10 @@ static void start_call(struct dc_remote_source *r, struct read_call *c, const ui
         on_call_done(c, &err);
 }
 
-/* After the engine has ended, calls get some time to finish in order. */
+/*
+ * Returns true if the job is cancelled or the engine ended more than AWAY_NS ago. The delay
+ * lets pending calls finish cleanly.
+ */
 static bool are_calls_unwanted(struct dc_remote_source *r)
 {
     const uint64_t ended_ns = atomic_load(&r->ended_ns);

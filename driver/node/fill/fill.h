@@ -149,13 +149,11 @@ struct dc_confined_group *dc_shared_download_child(struct dc_shared_download *sh
 /* Leaves the group after the fill has ended. Thread-safe. Accepts NULL. */
 void dc_shared_download_leave(struct dc_shared_download *share);
 
-/*
- * --- image_root.c: the files of a container image that the node's container runtime has pulled ---
- */
+/* --- image_root.c: container images pulled by the container runtime --- */
 
 /*
- * Kubernetes mounts them into the worker's container (an image volume), or the image is a
- * container of the same pod, where hand_over_root.c passes its root directory to us.
+ * Either Kubernetes mounts the image into the worker's container as an image volume, or the
+ * image runs as another container of the pod and hand_over_root.c sends us its root directory.
  */
 
 /*

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* node/fill/run_engine.h - one run of the engine on a loop, waited for by the job's thread. */
+/* node/fill/run_engine.h - runs the engine on a loop while the job's thread waits. */
 #pragma once
 #include "decant/fill.h"
 #include "node/agent.h"

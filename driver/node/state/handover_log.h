@@ -12,11 +12,8 @@
 /* About 60,000 handovers. */
 #define DC_HANDOVER_LOG_BYTES (16 << 20)
 
-/* Appends an object with a "key". On success it is on stable storage. */
+/* Appends `handover`, an object with a "key" member. The entry is durable on success. */
 int dc_handover_log_add(const char *state_dir, const json_t *handover, struct dc_err *err);
 
-/*
- * Replaces the value of each member of wanted by the latest handover with that key, if there is
- * one.
- */
+/* Sets each member of `wanted` to the latest handover with that key, if there is one. */
 int dc_handover_log_find(const char *state_dir, json_t *wanted, struct dc_err *err);

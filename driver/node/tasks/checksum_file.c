@@ -83,7 +83,7 @@ static int pull_all(const struct dc_task_call *call, struct dc_source *src, char
                    "it is larger than 1 MiB; expected a list of checksums");
 }
 
-/* The input is the name of the image, and the output its checksum. */
+/* Looks up the image name given as the task's input, and writes its checksum to `output`. */
 static int search_list(const struct dc_task_call *call, struct dc_buf *output,
                        struct dc_err *err)
 {

@@ -201,8 +201,9 @@ static bool is_released(const struct sync *s, const struct dc_backup *b)
 }
 
 /*
- * Only the owner of a backup places a hold on it, so a marker with another owner came with an
- * adopted backup. A marker that a person has uploaded has no owner, and stays.
+ * Releases a hold inherited with an adopted backup. Only a backup's owner places holds, so a
+ * marker with a different owner must be inherited. Manually uploaded markers have no owner and
+ * are kept.
  */
 static int release_adopted_hold(const struct dc_store_folder *folder,
                                 struct dc_removed *removed, struct dc_err *err)
