@@ -153,7 +153,7 @@ static bool is_source_busy(const struct dc_dv_observed *o)
 {
     const char *reason = o->population.reason;
 
-    /* It exists by now. */
+    /* CloneSourceNotFound is stale if the source has just been created. */
     return strcmp(reason, "CloneSourceInUse") == 0 ||
            (!o->origin_broken && !o->source_given && !o->missing &&
             (strcmp(reason, "CloneSourceNotFound") == 0 ||
