@@ -8,7 +8,7 @@ decant_room(base CONVERSION
         system/own_program.c system/thread.c
         text/base64.c text/buf.c text/json.c text/pasted_key.c text/plain_text.c text/text.c text/text_list.c
         time/backoff.c time/clock.c time/retention.c time/time_zone.c
-        volume/claim_size.c volume/pattern.c volume/sink.c volume/stage.c
+        volume/claim_size.c volume/permit.c volume/pattern.c volume/sink.c volume/stage.c
     LINK PkgConfig::JANSSON PkgConfig::OPENSSL Threads::Threads)
 
 # For programs: what they free is overwritten. Sanitizers have a free() of their own.

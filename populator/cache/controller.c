@@ -184,6 +184,20 @@ static void pause_spares(const struct dc_view *view, const char *cached, const c
     dc_wake_topic(c->work, DC_CACHE_REFUSALS);
 }
 
+static void delete_cache_claim(struct dc_view *view, const json_t *claim, bool maybe_used,
+                               struct dc_outcome *out)
+{
+    const json_t *volume = dc_new_volume_find(view, claim);
+    const bool is_ours = strcmp(dc_namespace(claim), view->config->volumes_ns) == 0;
+    const struct dc_volume_facts facts = {
+        .uid = dc_uid(volume),
+        .holder = is_ours ? DC_HOLDER_DECANT : DC_HOLDER_OTHER,
+        .history = maybe_used ? DC_HISTORY_MAYBE_USED : DC_HISTORY_UNUSED,
+    };
+
+    dc_destroy_claim(out, claim, volume, dc_judge_volume(&facts));
+}
+
 static void apply_plan(struct dc_view *view, const json_t *claim,
                        const struct dc_cache_plan *plan, struct dc_outcome *out)
 {
@@ -199,9 +213,7 @@ static void apply_plan(struct dc_view *view, const json_t *claim,
         if (plan->item->spare && plan->item->displaced)
             pause_spares(view, dc_cache_parent_of(claim),
                          dc_json_annotation(claim, DC_NOTE_CACHE_MESSAGE));
-        dc_destroy_claim(out, claim, dc_new_volume_find(view, claim),
-                         plan->item->maybe_used ? dc_evidence(DC_NO_EVIDENCE, NULL)
-                                                : dc_unused_volume(view, claim));
+        delete_cache_claim(view, claim, plan->item->maybe_used, out);
         break;
     case DC_CACHE_ADMIT:
         dc_cache_note_time(view, claim, DC_NOTE_CACHE_ADMITTED, out);

@@ -16,10 +16,10 @@
 #include "claims/probe.h"
 #include "claims/worker_share.h"
 #include "observe/clone.h"
-#include "observe/evidence.h"
 #include "observe/fallback.h"
 #include "observe/proxy_claim.h"
 #include "observe/writer.h"
+#include "runtime/storage/destroy.h"
 
 /* Volumes that are lost more seldom than this are no series of losses, and the next one is made at once. */
 #define CALM_MS 600000u
@@ -233,30 +233,25 @@ static void patch_claim(struct dc_action_run *run)
         dc_add_patch(run->out, DC_KUBE_PVC, claim, ops);
 }
 
+static void keep_volume(struct dc_action_run *run)
+{
+    const char *owner = run->s->handover
+                            ? dc_json_text_or_empty(run->s->handover, "claim")
+                            : dc_text(dc_json_annotation(run->s->hidden, DC_NOTE_CLAIM));
+
+    dc_keep_volume(run->out, run->s->volume, run->action->permit.keep_reason, owner);
+}
+
 static void allow_volume_deletion(struct dc_action_run *run)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
     dc_kube_patch_test(&patch, json_string(dc_uid(run->s->hidden)), "spec", "claimRef", "uid");
-    dc_override_reclaim_policy(&patch, run->s->volume, "Delete",
-                               dc_evidence_to_dispose(run->view, run->s));
-    dc_patch(run->out, DC_KUBE_PV, run->s->volume, &patch);
-}
-
-static void keep_volume(struct dc_action_run *run)
-{
-    static const enum dc_kept_reason reasons[] = {
-        [DC_KEEP_SHARED] = DC_KEPT_SHARED,
-        [DC_KEEP_NOT_EMPTY] = DC_KEPT_NOT_EMPTY,
-        [DC_KEEP_MAYBE_SHARED] = DC_KEPT_MAYBE_SHARED,
-        [DC_KEEP_MAYBE_USED] = DC_KEPT_MAYBE_USED,
-        [DC_KEEP_WRITER_LOST] = DC_KEPT_WRITER_LOST,
-    };
-    const char *owner = run->s->handover
-                            ? dc_json_text_or_empty(run->s->handover, "claim")
-                            : dc_text(dc_json_annotation(run->s->hidden, DC_NOTE_CLAIM));
-
-    dc_keep_volume(run->out, run->s->volume, reasons[run->action->disposal], owner);
+    dc_save_reclaim_policy(&patch, run->s->volume);
+    if (dc_allow_deletion(&patch, run->s->volume, run->action->permit))
+        dc_patch(run->out, DC_KUBE_PV, run->s->volume, &patch);
+    else
+        keep_volume(run);
 }
 
 static void reuse_volume(struct dc_action_run *run)
@@ -296,7 +291,7 @@ static void delete_hidden_claim(struct dc_action_run *run)
     (void)dc_text_set(&e->last.rejected, a->rejects ? s->observed.hidden.node : "");
     if (!s->observed.hidden.finalizer)
         dc_release_fill_later(run); /* no later action will */
-    dc_destroy_claim(run->out, s->hidden, s->volume, dc_evidence_to_release(run->view, s));
+    dc_destroy_claim(run->out, s->hidden, s->volume, a->permit);
 }
 
 static void attach_volume(struct dc_action_run *run)
@@ -368,18 +363,19 @@ static void delete_worker(struct dc_action_run *run)
 static void delete_copy_source(struct dc_action_run *run)
 {
     if (run->s->second_volume && !dc_json_is_deleting(run->s->second_volume))
-        dc_destroy(run->out, DC_KUBE_PV, run->s->second_volume, dc_working_copy(run->view));
+        dc_destroy(run->out, DC_KUBE_PV, run->s->second_volume,
+                   dc_working_copy(run->view, run->entry->uid));
     else
-        dc_destroy(run->out, DC_KUBE_PVC, run->s->copy_source, dc_working_copy(run->view));
+        dc_destroy(run->out, DC_KUBE_PVC, run->s->copy_source, dc_managed_copy(run->view));
 }
 
 static void delete_snapshot(struct dc_action_run *run)
 {
     if (run->s->snapshot)
-        dc_destroy(run->out, DC_KUBE_SNAPSHOT, run->s->snapshot, dc_working_copy(run->view));
+        dc_destroy(run->out, DC_KUBE_SNAPSHOT, run->s->snapshot, dc_managed_copy(run->view));
     else
         dc_destroy(run->out, DC_KUBE_SNAPSHOTCONTENT, run->s->content,
-                   dc_working_copy(run->view));
+                   dc_managed_copy(run->view));
 }
 
 static void ask_cache(struct dc_action_run *run)

@@ -33,10 +33,10 @@
 #include "claims/probe.h"
 #include "claims/secret_changes.h"
 #include "claims/zeroing.h"
-#include "observe/evidence.h"
 #include "rpc/fill_error.h"
 #include "runtime/certs/cert_secrets.h"
 #include "runtime/certs/certs.h"
+#include "runtime/storage/destroy.h"
 
 /* Ten million files are 10,000 pages. The agent gives up long before on a server that is silent. */
 #define LIST_MS       3600000u
@@ -427,8 +427,7 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
     struct dc_folder_messages folders;
     struct dc_agent_pod pod;
 
-    if (!run->action->later &&
-        dc_check_unused(s->volume, dc_evidence_to_use(run->view, s), err) != 0)
+    if (!run->action->later && dc_check_may_write(s->volume, run->action->permit, err) != 0)
         return -1;
     if (find_callee(run, &pod, err) != 0 ||
         (!run->action->later && describe_volume(run, s->volume, &pod, &volume, err) != 0) ||

@@ -24,7 +24,7 @@ static void reconcile_claim(struct dc_view *view, const json_t *claim, void *sta
     (void)state;
     out->finished = true;
     if (snapshot && !dc_json_is_deleting(snapshot))
-        dc_destroy(out, DC_KUBE_SNAPSHOT, snapshot, dc_working_copy(view));
+        dc_destroy(out, DC_KUBE_SNAPSHOT, snapshot, dc_working_copy(view, dc_uid(claim)));
 }
 
 const struct dc_reconciler dc_device_snapshot_reconciler = {

@@ -10,7 +10,6 @@
 #include "claims/hidden_claim.h"
 #include "claims/witnesses.h"
 #include "decant/log.h"
-#include "observe/evidence.h"
 
 #define KEY_SIZE (2 * (size_t)DC_UID_SIZE)
 #define CALL_MS  5000u
@@ -18,11 +17,19 @@
 /* Beside the agent that has written the volume, only the first few record, to save connections. */
 #define RECORDERS ((size_t)8)
 
+/* Returns the PVC that holds the PV until the rebind: the temporary PVC, or the spare's PVC. */
+static const json_t *find_holder(struct dc_view *view, const struct dc_observation *s)
+{
+    const char *spare = dc_json_label(s->hidden, DC_LABEL_SPARE);
+
+    return spare ? dc_view_by_uid(view, DC_KUBE_PVC, spare) : s->hidden;
+}
+
 /* The PVC of the spare that is taken or being populated, or NULL. */
 static const json_t *find_spare(struct dc_view *view, const struct dc_observation *s)
 {
     if (s->observed.hidden.route.supply == DC_SUPPLY_SPARE)
-        return dc_find_holder(view, s);
+        return find_holder(view, s);
     return s->observed.cache.is_spare ? s->claim : NULL;
 }
 
@@ -57,12 +64,16 @@ void dc_observe_history(struct dc_claims *c, struct dc_view *view, struct dc_obs
     struct dc_agent_pod writer = {0};
     char key[KEY_SIZE];
 
+    if (!o->hidden.ours)
+        return;
+    if (s->volume &&
+        (o->volume.foreign || strcmp(o->volume.claim_uid, dc_uid(find_holder(view, s))) != 0))
+        return;
     /* A cached volume never goes to a user. */
-    if (!o->hidden.ours || (o->cache.own && !spare))
+    if (o->cache.own && !spare) {
+        o->volume.history = DC_HISTORY_UNUSED;
         return;
-    if (s->volume && (o->volume.foreign ||
-                      strcmp(o->volume.claim_uid, dc_uid(dc_find_holder(view, s))) != 0))
-        return;
+    }
     if (o->hidden.route.writer == DC_WRITER_AGENT && o->agents.on_fill_node &&
         !o->hidden.populated[0])
         (void)dc_agent_pod_on(view, s->bundle, o->hidden.node, &writer);
@@ -81,7 +92,7 @@ void dc_observe_history(struct dc_claims *c, struct dc_view *view, struct dc_obs
     if (t.handover)
         o->volume.history = interpret_handover(s, t.handover);
     else if (t.history != DC_HISTORY_PENDING &&
-             dc_json_annotation(dc_find_holder(view, s), DC_NOTE_ETCD_RESTORED))
+             dc_json_annotation(find_holder(view, s), DC_NOTE_ETCD_RESTORED))
         o->volume.history = spare ? DC_HISTORY_GIVEN_TO_OTHER : DC_HISTORY_MAYBE_USED;
     else if (t.history != DC_HISTORY_PENDING && !t.is_complete &&
              o->hidden.route.supply == DC_SUPPLY_SPARE)

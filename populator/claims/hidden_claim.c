@@ -460,21 +460,20 @@ static void use_up_mark(struct dc_kube_patch *patch, const json_t *volume, const
  * of drills go with their PVCs, or each backup would leave a copy behind in a class with Retain.
  */
 static void set_final_policy(struct dc_kube_patch *patch, const json_t *volume,
-                             const json_t *hidden, const json_t *claim,
-                             struct dc_evidence disposable)
+                             const json_t *hidden, const json_t *claim, struct dc_permit permit)
 {
-    if (dc_cache_role_of(claim, dc_namespace(hidden)) != DC_CACHE_USER &&
-        disposable.ground != DC_NO_EVIDENCE) {
-        dc_override_reclaim_policy(patch, volume, "Delete", disposable);
+    if (dc_cache_role_of(claim, dc_namespace(hidden)) != DC_CACHE_USER && permit.may_delete) {
+        dc_save_reclaim_policy(patch, volume);
+        (void)dc_allow_deletion(patch, volume, permit);
         return;
     }
     dc_restore_reclaim_policy(patch, volume);
     if (is_of_export(claim) || is_of_drill(claim))
-        dc_set_reclaim_policy(patch, volume, "Delete", disposable);
+        (void)dc_allow_deletion(patch, volume, permit);
 }
 
 int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *claim,
-                     struct dc_evidence disposable, json_t **ret, struct dc_err *err)
+                     struct dc_permit permit, json_t **ret, struct dc_err *err)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
     const char *digest = dc_json_annotation(hidden, DC_NOTE_POPULATED);
@@ -491,12 +490,12 @@ int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *c
         dc_kube_patch_add(&patch, json_object(), "metadata", "annotations");
     hand_on_expansion(&patch, volume, hidden);
     use_up_mark(&patch, volume, hidden);
-    set_final_policy(&patch, volume, hidden, claim, disposable);
+    set_final_policy(&patch, volume, hidden, claim, permit);
     note_proofs(&patch, hidden);
     json_t *lineage = dc_backup_make_lineage(claim, hidden);
     if (lineage)
         set_annotation(&patch, DC_NOTE_LINEAGE, lineage);
-    if (disposable.ground != DC_NO_EVIDENCE)
+    if (permit.may_delete)
         set_annotation(&patch, DC_NOTE_PRIVATE, json_string("true"));
     set_annotation(&patch, DC_NOTE_POPULATED_FROM,
                    json_sprintf("%s/%s", dc_json_text_or_empty(claim, "metadata.namespace"),

@@ -108,7 +108,7 @@ int dc_claim_release(const json_t *claim, bool unused, json_t **ret, struct dc_e
  * disposable is the evidence that the volume is private and unused. Without it no reclaim policy is weakened.
  */
 int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *claim,
-                     struct dc_evidence disposable, json_t **ret, struct dc_err *err);
+                     struct dc_permit permit, json_t **ret, struct dc_err *err);
 /* The selected node off the claim; holds only while it is this node. */
 int dc_claim_strip_node(const json_t *claim, const char *node, json_t **ret,
                         struct dc_err *err);

@@ -77,8 +77,7 @@ static void move_volume(struct dc_view *view, const struct dc_proxy_observation 
 
     dc_volume_move(&patch, p->volume, p->requester);
     if (dc_route_read(view, &attempt).storage == DC_STORAGE_SHARED)
-        dc_override_reclaim_policy(&patch, p->volume, "Retain",
-                                   dc_evidence(DC_NO_EVIDENCE, NULL));
+        dc_retain_volume(&patch, p->volume);
     dc_patch(out, DC_KUBE_PV, p->volume, &patch);
 }
 
@@ -110,7 +109,8 @@ static void reconcile_proxy(struct dc_view *view, const json_t *proxy, void *sta
         out->finalizer = DC_FINALIZER_REMOVE;
         break;
     case DC_PROXY_DELETE:
-        dc_destroy_claim(out, proxy, p.volume, dc_evidence(DC_NEVER_BOUND, proxy));
+        dc_destroy_claim(out, proxy, p.volume,
+                         dc_judge_proxy_volume(&p.facts, dc_uid(p.volume)));
         break;
     }
 }

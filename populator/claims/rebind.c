@@ -22,8 +22,8 @@
 #include "claims/hidden_claim.h"
 #include "claims/worker_share.h"
 #include "decant/log.h"
-#include "observe/evidence.h"
 #include "runtime/cdi_names.h"
+#include "runtime/storage/destroy.h"
 
 #define CHECKS_MAX 5
 
@@ -230,17 +230,13 @@ static bool prepare_rebind(struct dc_action_run *run)
 void dc_run_rebind(struct dc_action_run *run)
 {
     const struct dc_observation *s = run->s;
-    const enum dc_history history = s->observed.volume.history;
-    const bool is_own =
-        history == DC_HISTORY_GIVEN_TO_CLAIM || history == DC_HISTORY_MAYBE_USED;
     struct dc_err *err = &run->out->failure;
     json_t *ops = NULL;
 
-    if (!is_own && dc_check_unused(s->volume, dc_evidence_to_use(run->view, s), err) != 0)
+    if (dc_check_may_bind(s->volume, run->action->permit, err) != 0)
         return;
     if (!prepare_rebind(run) ||
-        dc_volume_rebind(s->volume, s->hidden, s->claim, dc_evidence_to_dispose(run->view, s),
-                         &ops, err) != 0)
+        dc_volume_rebind(s->volume, s->hidden, s->claim, run->action->permit, &ops, err) != 0)
         return;
     dc_add_patch(run->out, DC_KUBE_PV, s->volume, ops);
     dc_finish_handover(run);

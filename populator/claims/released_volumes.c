@@ -63,6 +63,11 @@ static void reconcile_volume(struct dc_view *view, const json_t *volume, void *s
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
     const char *holder = dc_json_text_or_empty(volume, "spec.claimRef.uid");
 
+    struct dc_volume_facts facts = {.uid = dc_uid(volume),
+                                    .holder = DC_HOLDER_DELETED,
+                                    .history = DC_HISTORY_UNUSED,
+                                    .storage = DC_STORAGE_PRIVATE};
+
     (void)state;
     out->finished = true;
     if (!is_private(view, volume))
@@ -74,12 +79,13 @@ static void reconcile_volume(struct dc_view *view, const json_t *volume, void *s
             dc_keep_volume(out, volume, DC_KEPT_MAYBE_USED,
                            dc_json_text_or_empty(t.handover, "claim"));
         out->finished = t.history != DC_HISTORY_PENDING;
-        if (t.history != DC_HISTORY_UNUSED)
-            return;
-        dc_forget_key(view->context, holder);
+        facts.history = t.history;
     }
     dc_kube_patch_test_identity(&patch, volume, true);
-    dc_override_reclaim_policy(&patch, volume, "Delete", dc_working_copy(view));
+    dc_save_reclaim_policy(&patch, volume);
+    if (!dc_allow_deletion(&patch, volume, dc_judge_volume(&facts)))
+        return;
+    dc_forget_key(view->context, holder);
     dc_patch(out, DC_KUBE_PV, volume, &patch);
 }
 

@@ -63,7 +63,7 @@ static void reconcile_spare(struct dc_view *view, const json_t *spare, void *sta
         dc_keep_volume(out, volume, DC_KEPT_MAYBE_USED,
                        dc_json_text_or_empty(t.handover, "claim"));
     else if (!dc_json_is_deleting(spare))
-        dc_destroy_claim(out, spare, volume, dc_evidence(DC_NO_EVIDENCE, NULL));
+        dc_destroy_claim(out, spare, volume, (struct dc_permit){0});
 }
 
 static bool select_spare(const struct dc_runtime_config *config, const json_t *claim)

@@ -170,7 +170,7 @@ static void create_image(const struct dc_view *v, const struct dc_ic_observation
 static void delete_image(const json_t *cron, enum dc_kube_kind kind, const json_t *image,
                          struct dc_outcome *out)
 {
-    dc_destroy_unchanged(out, kind, image, dc_evidence(DC_USER_ORDER, cron));
+    dc_destroy_unchanged(out, kind, image, dc_user_order(cron, dc_uid(image)));
 }
 
 static void add_action(struct dc_view *v, const struct dc_ic_observation *s,

@@ -286,6 +286,7 @@ static void observe_volume(struct dc_view *view, const char *ns, const struct dc
     bool asked = v && (s->observed.hidden.populated[0] || s->attachment);
 
     *ret = (struct dc_obs_volume){
+        .uid = dc_uid(v),
         .exists = v != NULL,
         .deleting = dc_json_is_deleting(v),
         .retain = dc_volume_is_retained(v),

@@ -36,25 +36,30 @@ static bool has_unexplained_files(struct dc_attempt attempt)
            !dc_may_contain_own_files(attempt);
 }
 
+struct dc_permit dc_judge_attempt(struct dc_attempt attempt)
+{
+    return dc_judge_volume(&(struct dc_volume_facts){
+        .uid = attempt.volume->uid,
+        .holder = attempt.volume->foreign ? DC_HOLDER_OTHER : DC_HOLDER_DECANT,
+        .history = attempt.volume->history,
+        .storage = attempt.hidden->route.storage,
+        .is_static = attempt.hidden->route.supply == DC_SUPPLY_STATIC,
+        .has_foreign_files = has_unexplained_files(attempt),
+        .writer_is_lost = attempt.writer_is_lost,
+    });
+}
+
 enum dc_disposal dc_choose_disposal(struct dc_attempt attempt)
 {
-    const struct dc_route *route = &attempt.hidden->route;
-    const enum dc_history history = attempt.volume->history;
+    const struct dc_permit permit = dc_judge_attempt(attempt);
 
     if (attempt.volume->kept)
         return DC_DISPOSE_BY_POLICY;
-    if (route->storage == DC_STORAGE_SHARED)
-        return DC_KEEP_SHARED;
-    if (history == DC_HISTORY_MAYBE_USED || history == DC_HISTORY_GIVEN_TO_OTHER)
-        return DC_KEEP_MAYBE_USED;
-    if (history == DC_HISTORY_GIVEN_TO_CLAIM)
+    if (!permit.may_release)
+        return DC_DISPOSE_KEEP;
+    /* A user's own volume keeps its reclaim policy, and so does a static volume (I3). */
+    if (attempt.volume->history == DC_HISTORY_GIVEN_TO_CLAIM ||
+        attempt.hidden->route.supply == DC_SUPPLY_STATIC || !attempt.volume->retain)
         return DC_DISPOSE_BY_POLICY;
-    if (has_unexplained_files(attempt))
-        return DC_KEEP_NOT_EMPTY;
-    if (route->supply == DC_SUPPLY_STATIC && attempt.writer_is_lost)
-        return DC_KEEP_WRITER_LOST;
-    /* A static volume keeps its reclaim policy (I3). */
-    if (route->supply == DC_SUPPLY_STATIC || !attempt.volume->retain)
-        return DC_DISPOSE_BY_POLICY;
-    return route->storage == DC_STORAGE_PRIVATE ? DC_DISPOSE_DELETE : DC_KEEP_MAYBE_SHARED;
+    return permit.may_delete ? DC_DISPOSE_DELETE : DC_DISPOSE_KEEP;
 }

@@ -9,20 +9,12 @@
 #include "plan/observed.h"
 
 enum dc_disposal {
+    /* The PV is retained, and marked as kept. */
+    DC_DISPOSE_KEEP,
     /* The PV's own reclaim policy decides. */
     DC_DISPOSE_BY_POLICY,
     /* The volume is private and has never reached a user, so it is deleted despite Retain. */
     DC_DISPOSE_DELETE,
-    /* Other PVs have the same storage. */
-    DC_KEEP_SHARED,
-    /* The writer found files that no attempt of ours accounts for. */
-    DC_KEEP_NOT_EMPTY,
-    /* The reclaim policy is Retain, and nothing shows that the storage is private. */
-    DC_KEEP_MAYBE_SHARED,
-    /* The volume may have reached a user before etcd was restored. */
-    DC_KEEP_MAYBE_USED,
-    /* It is a static volume, and a node that has left the cluster may still be writing to it. */
-    DC_KEEP_WRITER_LOST,
 };
 
 struct dc_attempt {
@@ -39,6 +31,7 @@ static inline struct dc_attempt dc_attempt_of(const struct dc_observed *o)
                                o->writer.lost};
 }
 
+struct dc_permit dc_judge_attempt(struct dc_attempt attempt);
 enum dc_disposal dc_choose_disposal(struct dc_attempt attempt);
 
 /*

@@ -4,22 +4,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Whether a volume that the API shows as ours has reached a user. See claims/handovers.h. */
-enum dc_history {
-    DC_HISTORY_UNUSED,
-    /* No agent could be asked, so only the API says that it is unused. */
-    DC_HISTORY_UNVERIFIED,
-    /* The agents have not answered yet. */
-    DC_HISTORY_PENDING,
-    /* This very PV was complete, and was given to this PVC. */
-    DC_HISTORY_GIVEN_TO_CLAIM,
-    /* This PVC's user may have had the storage, but nothing shows what it contains. */
-    DC_HISTORY_MAYBE_USED,
-    DC_HISTORY_GIVEN_TO_OTHER,
-};
+#include "base/volume/permit.h"
 
 /* The volume of the hidden claim, or of the claim when there is no hidden claim. All is empty when it does not exist. */
 struct dc_obs_volume {
+    const char *uid;
     bool exists, deleting;
     bool retain;    /* reclaim policy */
     bool kept;      /* We have marked it as one that must not be deleted. */

@@ -44,6 +44,7 @@ void dc_plan_next(const struct dc_observed *o, struct dc_action *ret)
         assert(i < DC_LEN(steps)); /* plan_validate takes all that is left */
         decided = steps[i](o, ret);
     }
+    ret->permit = dc_judge_attempt(dc_attempt_of(o));
     plan_await_history(o, ret);
     plan_add_placement(o, ret);
 }

@@ -112,8 +112,9 @@ struct dc_action {
     bool sends; /* RECORD_FILL: somebody sends an upload, and the volume is attached for it */
     bool writer_stopped;   /* RECORD_FILL: the recorded worker pod is known to have stopped */
     struct dc_route route; /* CREATE_HIDDEN_CLAIM */
-    enum dc_disposal disposal; /* RECLAIM_RETAIN: why the volume is kept */
-    bool releases;             /* RECORD_DONE: our finalizer off the hidden claim with it */
+    /* What the action may do to the PV of the temporary PVC. */
+    struct dc_permit permit;
+    bool releases; /* RECORD_DONE: our finalizer off the hidden claim with it */
     bool
         unused; /* RELEASE_HIDDEN_CLAIM, DROP_FINALIZER: and Kubernetes' own, which is for pods: none has it */
     bool

@@ -130,11 +130,12 @@ bool plan_stop_writer(const struct dc_observed *o, struct dc_action *a)
 /* Sets the reclaim policy before the temporary PVC goes. Returns false if it is right. */
 static bool settle_policy(const struct dc_observed *o, struct dc_action *a)
 {
-    a->disposal = dc_choose_disposal(dc_attempt_of(o));
-    if (!names_hidden_claim(o) || a->disposal == DC_DISPOSE_BY_POLICY)
+    const enum dc_disposal disposal = dc_choose_disposal(dc_attempt_of(o));
+
+    if (!names_hidden_claim(o) || disposal == DC_DISPOSE_BY_POLICY)
         return false;
-    return plan_do(a, a->disposal == DC_DISPOSE_DELETE ? DC_ACT_RECLAIM_DELETE
-                                                       : DC_ACT_RECLAIM_RETAIN);
+    return plan_do(a, disposal == DC_DISPOSE_DELETE ? DC_ACT_RECLAIM_DELETE
+                                                    : DC_ACT_RECLAIM_RETAIN);
 }
 
 bool plan_discard(const struct dc_observed *o, struct dc_action *a)

@@ -58,10 +58,8 @@ static bool ask_user(const struct dc_observed *o, struct dc_action *a)
                 "bind this one as it is, "
                 "run: kubectl -n %s annotate pvc %s populator.cdi.kubevirt.io/accept-volume=%s",
                 u->ns, u->name, volume);
-    if (!o->volume.kept) {
-        a->disposal = dc_choose_disposal(dc_attempt_of(o));
+    if (!o->volume.kept)
         return plan_do(a, DC_ACT_RECLAIM_RETAIN);
-    }
     if (plan_stop_writer(o, a))
         return true;
     return plan_same(u->accepted_volume, volume) ? record_recovery(o, a)

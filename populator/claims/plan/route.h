@@ -10,6 +10,8 @@
 #pragma once
 #include <stdbool.h>
 
+#include "base/volume/permit.h"
+
 /* Where the volume comes from. Each value has its module, supply_NAME.c. */
 enum dc_supply {
     /* The provisioner creates it for the temporary PVC. */
@@ -35,9 +37,6 @@ enum dc_writer {
     /* The volume is a spare, which contains the data already. */
     DC_WRITER_NONE,
 };
-
-/* Whether deleting the volume could delete the data of another one (I18). */
-enum dc_storage { DC_STORAGE_UNKNOWN, DC_STORAGE_PRIVATE, DC_STORAGE_SHARED };
 
 struct dc_route {
     enum dc_supply supply;

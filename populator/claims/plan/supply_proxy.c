@@ -89,3 +89,14 @@ enum dc_proxy_step dc_plan_proxy(const struct dc_proxy_facts *f)
     return is_valid && f->volume == DC_PROXY_VOLUME_NONE ? DC_PROXY_AWAIT_VOLUME
                                                          : DC_PROXY_DELETE;
 }
+
+struct dc_permit dc_judge_proxy_volume(const struct dc_proxy_facts *f, const char *uid)
+{
+    return dc_judge_volume(&(struct dc_volume_facts){
+        .uid = uid,
+        .holder = f->volume == DC_PROXY_VOLUME_FOREIGN ? DC_HOLDER_OTHER : DC_HOLDER_DECANT,
+        /* No pod can mount a PVC that cannot be bound. */
+        .history = f->is_unbindable ? DC_HISTORY_UNUSED : DC_HISTORY_MAYBE_USED,
+        .storage = f->may_share_storage ? DC_STORAGE_SHARED : DC_STORAGE_UNKNOWN,
+    });
+}

@@ -4,6 +4,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/volume/permit.h"
+
 struct dc_proxy_facts {
     /* The temporary PVC that the proxy was created for. */
     enum { DC_REQUESTER_GONE, DC_REQUESTER_WAITS, DC_REQUESTER_SERVED } requester;
@@ -37,3 +39,6 @@ enum dc_proxy_step dc_plan_proxy(const struct dc_proxy_facts *f);
 
 /* Whether the proxy is still as the controller created it for a temporary PVC that waits. */
 bool dc_proxy_is_valid(const struct dc_proxy_facts *f);
+
+/* Returns the permit for the proxy's PV, which has this UID. */
+struct dc_permit dc_judge_proxy_volume(const struct dc_proxy_facts *f, const char *uid);

@@ -116,7 +116,7 @@ static bool delete_workers(struct dc_view *v, struct dc_outcome *out)
                                              DC_LABEL_EXPORT_UID, v->key),
                             i, object)
             if (get_export_uid(v->config, object) && !dc_json_is_deleting(object))
-                dc_destroy(out, kind, object, dc_working_copy(v));
+                dc_destroy(out, kind, object, dc_working_copy(v, v->key));
     }
     return out->n_requests > 0;
 }

@@ -272,7 +272,7 @@ void dc_ex_act(const struct dc_ex_export *x, struct dc_ex_volume *volume,
     else if (action == DC_EX_REPLACE_POD || action == DC_EX_REMOVE_WORKER)
         dc_ex_delete_worker(x->view, volume, out);
     else if (action == DC_EX_DELETE_COPY)
-        dc_destroy(out, DC_KUBE_PVC, volume->claim, dc_evidence(DC_OWNED_COPY, x->object));
+        dc_destroy(out, DC_KUBE_PVC, volume->claim, dc_owned_copy(x->object));
     else if (action == DC_EX_DELETE)
         dc_delete(out, DC_KUBE_VOLUMEEXPORT, x->object);
 }

@@ -231,7 +231,7 @@ void dc_ex_delete_worker(struct dc_view *v, struct dc_ex_volume *volume, struct 
         dc_ex_note_failure(&volume->memory->failure, v, w->reason, w->message);
     for (size_t i = 0; i < DC_LEN(kinds); i++)
         if (all[i] && !dc_json_is_deleting(all[i])) {
-            dc_destroy(out, kinds[i], all[i], dc_working_copy(v));
+            dc_destroy(out, kinds[i], all[i], dc_working_copy(v, v->key));
             return;
         }
 }

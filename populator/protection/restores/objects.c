@@ -113,7 +113,8 @@ json_t *dc_wr_volume_policy_patch(const json_t *restore, const json_t *pv, const
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
 
     dc_kube_patch_test_identity(&p, pv, false);
-    dc_set_reclaim_policy(&p, pv, policy, dc_evidence(DC_ORIGINAL_POLICY, restore));
+    (void)restore;
+    dc_set_original_policy(&p, policy);
     return take_patch(&p);
 }
 
@@ -143,7 +144,7 @@ json_t *dc_wr_volume_drop_patch(const json_t *restore, const json_t *volume, con
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
 
     dc_kube_patch_test_identity(&p, pv, true);
-    dc_set_reclaim_policy(&p, pv, "Delete", dc_evidence(DC_USER_ORDER, restore));
+    (void)dc_allow_deletion(&p, pv, (struct dc_permit){.uid = dc_uid(pv), .may_delete = true});
     if (dc_json_text_is(pv, "spec.claimRef.uid", ""))
         dc_kube_patch_replace(
             &p,

@@ -46,7 +46,7 @@ void dc_wr_keep_old_volume(struct dc_outcome *out, const json_t *volume, const j
                       "metadata", "annotations", DC_NOTE_KEPT_FOR);
     dc_kube_patch_add(&patch, json_string(dc_uid(claim)), "metadata", "annotations",
                       NOTE_REPLACED_CLAIM);
-    dc_override_reclaim_policy(&patch, volume, "Retain", dc_evidence(DC_NO_EVIDENCE, NULL));
+    dc_retain_volume(&patch, volume);
     dc_patch(out, DC_KUBE_PV, volume, &patch);
     dc_add_event(out, DC_KUBE_NORMAL, "OldVolumeKept",
                  "the old PV %s of PVC %s is kept until it has no snapshots, because its "

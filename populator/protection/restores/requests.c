@@ -25,7 +25,7 @@ static void add_create(struct dc_outcome *out, const struct dc_wr_observation *s
 /* Only as it was seen: it may have been bound since. */
 static void add_delete_claim(struct dc_outcome *out, const json_t *restore, const json_t *claim)
 {
-    dc_destroy_unchanged(out, DC_KUBE_PVC, claim, dc_evidence(DC_USER_ORDER, restore));
+    dc_destroy_unchanged(out, DC_KUBE_PVC, claim, dc_user_order(restore, dc_uid(claim)));
 }
 
 /* --- Volumes --- */
@@ -220,7 +220,7 @@ size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation
         add_create(out, s, DC_KUBE_WORKLOADSNAPSHOT, dc_wr_undo_make(s));
     else if (plan->action == DC_WR_DROP_UNDO)
         dc_destroy(out, DC_KUBE_WORKLOADSNAPSHOT, s->undo,
-                   dc_evidence(DC_USER_ORDER, s->restore));
+                   dc_user_order(s->restore, dc_uid(s->undo)));
     else if (plan->action == DC_WR_UNLABEL_STATE)
         add_other_states(out, s);
     else

@@ -410,7 +410,7 @@ static void apply_plan(struct dc_view *v, const json_t *schedule, const json_t *
         mark_snapshot(schedule, members, find_beside(v, schedule, m->starting), out);
     else if (plan->action == DC_WS_SCHEDULE_REMOVE)
         dc_destroy_unchanged(out, DC_KUBE_WORKLOADSNAPSHOT, plan->victim->object,
-                             dc_evidence(DC_USER_ORDER, schedule));
+                             dc_user_order(schedule, dc_uid(plan->victim->object)));
     else if (plan->wake_s != DC_SCHEDULE_NEVER)
         dc_wake_in(out, (uint64_t)DC_MAX(plan->wake_s - v->wall_ms / 1000, 1) * 1000);
 }

@@ -457,7 +457,7 @@ static void change_volumes(const struct observation *s, bool create, struct dc_o
             dc_create(out, DC_KUBE_SNAPSHOT,
                       dc_ws_volume_snapshot_make(s->snapshot, json_array_get(volumes, i)));
         else if (!create && own && !dc_json_is_deleting(own))
-            dc_destroy(out, DC_KUBE_SNAPSHOT, own, dc_evidence(DC_USER_ORDER, s->snapshot));
+            dc_destroy(out, DC_KUBE_SNAPSHOT, own, dc_user_order(s->snapshot, dc_uid(own)));
     }
 }
 
@@ -490,7 +490,7 @@ static void delete_if_expired(struct dc_view *v, const json_t *snapshot, struct 
         dc_wake_in(out, (uint64_t)left_s * 1000);
     else if (!dc_ws_is_spared(v, snapshot))
         dc_destroy_unchanged(out, DC_KUBE_WORKLOADSNAPSHOT, snapshot,
-                             dc_evidence(DC_USER_ORDER, snapshot));
+                             dc_user_order(snapshot, dc_uid(snapshot)));
 }
 
 static void apply_action(struct dc_view *v, const struct observation *s,
@@ -519,7 +519,7 @@ static void apply_action(struct dc_view *v, const struct observation *s,
         break;
     case DC_WS_GROUP_DELETE:
         dc_destroy(out, DC_KUBE_GROUPSNAPSHOT, s->group,
-                   dc_evidence(DC_USER_ORDER, s->snapshot));
+                   dc_user_order(s->snapshot, dc_uid(s->group)));
         break;
     case DC_WS_BEGIN: /* these are in the status, or are orders for the hooks */
     case DC_WS_REFUSE:

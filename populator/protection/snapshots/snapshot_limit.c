@@ -123,7 +123,7 @@ static void evict_snapshot(const json_t *schedule, const struct dc_ws_taken *vic
                  " on the StorageClass",
                  full->claim, full->count, victim->name);
     dc_destroy_unchanged(out, DC_KUBE_WORKLOADSNAPSHOT, victim->object,
-                         dc_evidence(DC_USER_ORDER, schedule));
+                         dc_user_order(schedule, dc_uid(victim->object)));
 }
 
 /*

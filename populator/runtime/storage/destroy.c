@@ -10,44 +10,71 @@
 
 #define POLICY "persistentVolumeReclaimPolicy"
 
-struct dc_evidence dc_unused_volume(const struct dc_view *view, const json_t *holder)
+struct dc_evidence dc_working_copy(const struct dc_view *view, const char *owner_uid)
 {
-    return (struct dc_evidence){DC_UNUSED_VOLUME, holder, view->config->volumes_ns};
+    return (struct dc_evidence){
+        .ground = DC_WORKING_COPY, .ns = view->config->volumes_ns, .uid = owner_uid};
 }
 
-struct dc_evidence dc_working_copy(const struct dc_view *view)
+struct dc_evidence dc_managed_copy(const struct dc_view *view)
 {
-    return (struct dc_evidence){DC_WORKING_COPY, NULL, view->config->volumes_ns};
+    return (struct dc_evidence){.ground = DC_LABELLED,
+                                .ns = view->config->volumes_ns,
+                                .label = DC_LABEL_MANAGED_BY,
+                                .value = DC_CONTROLLER};
+}
+
+struct dc_evidence dc_owned_copy(const json_t *owner)
+{
+    return (struct dc_evidence){
+        .ground = DC_OWNED_COPY, .ns = dc_namespace(owner), .uid = dc_uid(owner)};
+}
+
+struct dc_evidence dc_user_order(const json_t *order, const char *uid)
+{
+    return (struct dc_evidence){.ground = DC_USER_ORDER, .ns = dc_namespace(order), .uid = uid};
+}
+
+struct dc_evidence dc_retention(const json_t *schedule, const char *label, const char *value)
+{
+    return (struct dc_evidence){
+        .ground = DC_LABELLED, .ns = dc_namespace(schedule), .label = label, .value = value};
+}
+
+/* Compares two identifiers. A missing or empty identifier matches nothing. */
+static bool is_same_id(const char *a, const char *b)
+{
+    return a && b && *a && strcmp(a, b) == 0;
 }
 
 /* A PV or a VolumeSnapshotContent counts as part of the namespace that it is bound to. */
 static bool is_in_namespace(const json_t *object, const char *ns)
 {
-    return ns[0] && (dc_json_text_is(object, "metadata.namespace", ns) ||
-                     dc_json_text_is(object, "spec.claimRef.namespace", ns) ||
-                     dc_json_text_is(object, "spec.volumeSnapshotRef.namespace", ns));
+    return is_same_id(ns, dc_namespace(object)) ||
+           is_same_id(ns, dc_json_str(object, "spec.claimRef.namespace")) ||
+           is_same_id(ns, dc_json_str(object, "spec.volumeSnapshotRef.namespace"));
 }
 
-static bool is_held_by(const json_t *volume, const json_t *claim)
+static bool has_owner(const json_t *object, const char *uid)
 {
-    return volume && claim && dc_json_text_is(volume, "spec.claimRef.uid", dc_uid(claim));
+    return uid && dc_json_find(dc_json_at(object, "metadata.ownerReferences"), "uid", uid);
 }
 
 static bool evidence_fits(struct dc_evidence e, const json_t *object)
 {
+    if (!is_in_namespace(object, e.ns))
+        return false;
     switch (e.ground) {
-    case DC_UNUSED_VOLUME:
-        return is_in_namespace(e.record, e.volumes_ns) && is_held_by(object, e.record);
-    case DC_NEVER_BOUND:
-        return is_held_by(object, e.record) &&
-               !dc_json_text_is(e.record, "spec.volumeName", dc_name(object));
     case DC_WORKING_COPY:
-        return is_in_namespace(object, e.volumes_ns);
+        return is_same_id(e.uid, dc_json_label(object, DC_LABEL_CLAIM_UID)) ||
+               is_same_id(e.uid, dc_json_label(object, DC_LABEL_EXPORT_UID)) ||
+               has_owner(object, e.uid);
     case DC_OWNED_COPY:
-        return e.record && dc_is_owned_by(object, e.record);
+        return has_owner(object, e.uid);
     case DC_USER_ORDER:
-        return is_in_namespace(object, dc_namespace(e.record));
-    case DC_ORIGINAL_POLICY:
+        return is_same_id(e.uid, dc_uid(object));
+    case DC_LABELLED:
+        return is_same_id(e.value, dc_json_label(object, e.label));
     case DC_NO_EVIDENCE:
         break;
     }
@@ -91,39 +118,55 @@ void dc_destroy_unchanged(struct dc_outcome *out, enum dc_kube_kind kind, const 
     add_deletion(out, kind, object, get_version(object), evidence_fits(evidence, object));
 }
 
+/* Returns the permit if it was issued for this PV, and otherwise one that allows nothing. */
+static struct dc_permit validate_permit(struct dc_permit permit, const json_t *volume)
+{
+    static const struct dc_permit nothing;
+
+    return is_same_id(permit.uid, dc_uid(volume)) ? permit : nothing;
+}
+
 void dc_destroy_claim(struct dc_outcome *out, const json_t *claim, const json_t *volume,
-                      struct dc_evidence evidence)
+                      struct dc_permit permit)
 {
+    const char *owner = dc_json_annotation(claim, DC_NOTE_CLAIM);
+
+    permit = validate_permit(permit, volume);
     /* If a kept volume has the policy Delete, an administrator has set it. */
-    const bool is_settled = !is_held_by(volume, claim) || dc_volume_is_retained(volume) ||
-                            dc_json_annotation(volume, DC_NOTE_KEPT);
-
-    add_deletion(out, DC_KUBE_PVC, claim, get_version(claim),
-                 is_settled || evidence_fits(evidence, volume));
+    if (permit.may_release || dc_json_annotation(volume, DC_NOTE_KEPT) ||
+        !is_same_id(dc_uid(claim), dc_json_str(volume, "spec.claimRef.uid")))
+        add_deletion(out, DC_KUBE_PVC, claim, get_version(claim), true);
+    else
+        dc_keep_volume(out, volume, permit.keep_reason, owner ? owner : "");
 }
 
-int dc_check_unused(const json_t *volume, struct dc_evidence evidence, struct dc_err *err)
+int dc_check_may_write(const json_t *volume, struct dc_permit permit, struct dc_err *err)
 {
-    if (evidence.ground == DC_UNUSED_VOLUME && evidence_fits(evidence, volume))
-        return 0;
-    return refuse_object(volume, err);
+    return validate_permit(permit, volume).may_write ? 0 : refuse_object(volume, err);
 }
 
-static bool may_set_policy(const json_t *volume, const char *policy,
-                           struct dc_evidence evidence)
+int dc_check_may_bind(const json_t *volume, struct dc_permit permit, struct dc_err *err)
 {
-    if (strcmp(policy, "Retain") == 0)
-        return true;
-    if (evidence.ground == DC_ORIGINAL_POLICY)
-        return evidence.record != NULL;
-    return !dc_json_annotation(volume, DC_NOTE_KEPT) && evidence_fits(evidence, volume);
+    return validate_permit(permit, volume).may_bind ? 0 : refuse_object(volume, err);
 }
 
-void dc_set_reclaim_policy(struct dc_kube_patch *patch, const json_t *volume,
-                           const char *policy, struct dc_evidence evidence)
+static void set_policy(struct dc_kube_patch *patch, const char *policy)
 {
-    if (may_set_policy(volume, policy, evidence))
-        dc_kube_patch_replace(patch, json_string(policy), "spec", POLICY);
+    dc_kube_patch_replace(patch, json_string(policy), "spec", POLICY);
+}
+
+bool dc_allow_deletion(struct dc_kube_patch *patch, const json_t *volume,
+                       struct dc_permit permit)
+{
+    if (!validate_permit(permit, volume).may_delete || dc_json_annotation(volume, DC_NOTE_KEPT))
+        return false;
+    set_policy(patch, "Delete");
+    return true;
+}
+
+void dc_set_original_policy(struct dc_kube_patch *patch, const char *policy)
+{
+    set_policy(patch, policy);
 }
 
 static void set_annotation(struct dc_kube_patch *patch, const char *key, const char *value)
@@ -131,13 +174,17 @@ static void set_annotation(struct dc_kube_patch *patch, const char *key, const c
     dc_kube_patch_add(patch, json_string(value), "metadata", "annotations", key);
 }
 
-void dc_override_reclaim_policy(struct dc_kube_patch *patch, const json_t *volume,
-                                const char *policy, struct dc_evidence evidence)
+void dc_save_reclaim_policy(struct dc_kube_patch *patch, const json_t *volume)
 {
     if (!dc_json_annotation(volume, DC_NOTE_RECLAIM_POLICY))
         set_annotation(patch, DC_NOTE_RECLAIM_POLICY,
                        dc_json_text_or_empty(volume, "spec." POLICY));
-    dc_set_reclaim_policy(patch, volume, policy, evidence);
+}
+
+void dc_retain_volume(struct dc_kube_patch *patch, const json_t *volume)
+{
+    dc_save_reclaim_policy(patch, volume);
+    set_policy(patch, "Retain");
 }
 
 void dc_restore_reclaim_policy(struct dc_kube_patch *patch, const json_t *volume)
@@ -147,7 +194,7 @@ void dc_restore_reclaim_policy(struct dc_kube_patch *patch, const json_t *volume
     const char *original = dc_json_annotation(volume, DC_NOTE_RECLAIM_POLICY);
 
     if (original)
-        dc_set_reclaim_policy(patch, volume, original, dc_evidence(DC_ORIGINAL_POLICY, volume));
+        set_policy(patch, original);
     for (const char *const *key = keys; *key; key++)
         if (dc_json_annotation(volume, *key))
             dc_kube_patch_remove(patch, "metadata", "annotations", *key);
@@ -169,6 +216,6 @@ void dc_keep_volume(struct dc_outcome *out, const json_t *volume, enum dc_kept_r
         set_annotation(&patch, DC_NOTE_PRIVATE, "false");
     /* No provisioner deletes a volume that it did not create, and its policy is not ours (I3). */
     if (dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY))
-        dc_override_reclaim_policy(&patch, volume, "Retain", dc_evidence(DC_NO_EVIDENCE, NULL));
+        dc_retain_volume(&patch, volume);
     dc_patch(out, DC_KUBE_PV, volume, &patch);
 }

@@ -2,66 +2,65 @@
 /*
  * runtime/storage/destroy.h - the only place where controllers may destroy data (I20).
  *
- * To delete a PV, a PVC or a snapshot, to weaken a reclaim policy, to write a volume or to hand out
- * a spare, a controller passes its evidence. If the evidence does not fit the object, the request
- * is not sent. tests/lint/destroy.sh forbids these requests in other files.
+ * To write a PV, release it or weaken its reclaim policy, a controller needs a permit from
+ * dc_judge_volume(). To delete any other object that holds data, it passes evidence that
+ * identifies the object. tests/lint/destroy.sh forbids these requests in other files.
  */
 #pragma once
+#include "base/volume/permit.h"
 #include "runtime/frame/reconciler.h"
 #include "runtime/storage/kept_volume.h"
 
-enum dc_ground {
-    DC_NO_EVIDENCE,
-    /* The volume has never reached a user. The record is the PVC of ours that holds it. */
-    DC_UNUSED_VOLUME,
-    /* The volume was provisioned for the record, a PVC that no pod could ever mount. */
-    DC_NEVER_BOUND,
-    /* We created the object as a working copy, in a place where users have no permissions. */
-    DC_WORKING_COPY,
-    /* We created the object for the record, which is its owner. */
-    DC_OWNED_COPY,
-    /* A user has ordered it. The record is the object with that order, such as a schedule. */
-    DC_USER_ORDER,
-    /* The PV gets back the reclaim policy that it had. The record is where that was saved. */
-    DC_ORIGINAL_POLICY,
-};
-
+/* The justification for a deletion. Create it with one of the functions below. */
 struct dc_evidence {
-    enum dc_ground ground;
-    const json_t *record;
-    const char *volumes_ns; /* For DC_UNUSED_VOLUME and DC_WORKING_COPY. */
+    enum { DC_NO_EVIDENCE, DC_WORKING_COPY, DC_OWNED_COPY, DC_USER_ORDER, DC_LABELLED } ground;
+    const char *ns, *uid, *label, *value;
 };
 
-struct dc_evidence dc_unused_volume(const struct dc_view *view, const json_t *holder);
-struct dc_evidence dc_working_copy(const struct dc_view *view);
+/* Decant created the object in its own namespace, for the PVC or export with this UID. */
+struct dc_evidence dc_working_copy(const struct dc_view *view, const char *owner_uid);
+/* The object is in Decant's own namespace, and has the controller's managed-by label. */
+struct dc_evidence dc_managed_copy(const struct dc_view *view);
+/* Decant created the object for `owner`, and gave it an owner reference. */
+struct dc_evidence dc_owned_copy(const json_t *owner);
+/* A user's `order` covers one object in its namespace. Take `uid` from the order itself. */
+struct dc_evidence dc_user_order(const json_t *order, const char *uid);
+/* The retention rules of `schedule` cover the objects with this label in its namespace. */
+struct dc_evidence dc_retention(const json_t *schedule, const char *label, const char *value);
 
-static inline struct dc_evidence dc_evidence(enum dc_ground ground, const json_t *record)
-{
-    return (struct dc_evidence){.ground = ground, .record = record};
-}
-
-/* Deletes an object that holds data or owns objects that do. */
+/*
+ * Deletes an object that holds data or owns objects that do. If the evidence does not cover the
+ * object, the outcome fails with DC_PRECONDITION instead.
+ */
 void dc_destroy(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *object,
                 struct dc_evidence evidence);
-/* Like dc_destroy(), but only if the object is still the version that was judged. */
+/* Like dc_destroy(), but the deletion fails if the object has changed since it was read. */
 void dc_destroy_unchanged(struct dc_outcome *out, enum dc_kube_kind kind, const json_t *object,
                           struct dc_evidence evidence);
-/* Deletes an unchanged PVC. No evidence is needed if its volume is NULL or will survive. */
+
+/*
+ * Deletes one of Decant's PVCs, unless it has changed. `volume` is its PV, or NULL. If the permit
+ * does not allow releasing the PV, this marks the PV as kept, and the next call deletes the PVC.
+ */
 void dc_destroy_claim(struct dc_outcome *out, const json_t *claim, const json_t *volume,
-                      struct dc_evidence evidence);
+                      struct dc_permit permit);
 
-/* Fails with DC_PRECONDITION unless the volume may be written, or given to a new user. */
-int dc_check_unused(const json_t *volume, struct dc_evidence evidence, struct dc_err *err);
+/* These fail with DC_PRECONDITION unless the permit allows the operation on this PV. */
+int dc_check_may_write(const json_t *volume, struct dc_permit permit, struct dc_err *err);
+int dc_check_may_bind(const json_t *volume, struct dc_permit permit, struct dc_err *err);
 
-/* Adds a change of the reclaim policy to a patch. Without evidence, only Retain is set. */
-void dc_set_reclaim_policy(struct dc_kube_patch *patch, const json_t *volume,
-                           const char *policy, struct dc_evidence evidence);
-/* Like dc_set_reclaim_policy(), and saves the original policy in an annotation of the PV. */
-void dc_override_reclaim_policy(struct dc_kube_patch *patch, const json_t *volume,
-                                const char *policy, struct dc_evidence evidence);
-/* Undoes dc_override_reclaim_policy() and dc_keep_volume() for a PV that goes to its user. */
+/* Adds the reclaim policy Delete to a patch. Returns false if the PV must not be deleted. */
+bool dc_allow_deletion(struct dc_kube_patch *patch, const json_t *volume,
+                       struct dc_permit permit);
+/* Saves the PV's reclaim policy in an annotation, unless one has been saved already. */
+void dc_save_reclaim_policy(struct dc_kube_patch *patch, const json_t *volume);
+/* Saves the PV's reclaim policy, and changes it to Retain. */
+void dc_retain_volume(struct dc_kube_patch *patch, const json_t *volume);
+/* Restores the saved reclaim policy, and undoes dc_keep_volume(). */
 void dc_restore_reclaim_policy(struct dc_kube_patch *patch, const json_t *volume);
+/* Sets Retain, or the PV's original reclaim policy, which the caller has saved elsewhere. */
+void dc_set_original_policy(struct dc_kube_patch *patch, const char *policy);
 
-/* Retains the PV, and records why. owner is the "NAMESPACE/NAME" of the PVC concerned. */
+/* Retains the PV, and records why. `owner` is the "NAMESPACE/NAME" of the user's PVC, or "". */
 void dc_keep_volume(struct dc_outcome *out, const json_t *volume, enum dc_kept_reason reason,
                     const char *owner);

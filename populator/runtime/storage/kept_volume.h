@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* runtime/storage/kept_volume.h - PVs that were not deleted for lack of evidence (I20). */
 #pragma once
+#include "base/volume/permit.h"
 #include "runtime/names.h"
 
 /* Annotations of a PV: why it is kept, and the "NAMESPACE/NAME" of the PVC concerned. */
@@ -8,17 +9,6 @@
 #define DC_NOTE_KEPT_FOR DC_PREFIX "kept-for"
 /* An administrator's annotation on a PVC of ours: its volume may have reached a user. */
 #define DC_NOTE_ETCD_RESTORED DC_PREFIX "etcd-restored"
-
-enum dc_kept_reason {
-    DC_KEPT_SHARED,
-    DC_KEPT_NOT_EMPTY,
-    DC_KEPT_MAYBE_SHARED,
-    DC_KEPT_MAYBE_USED,
-    DC_KEPT_STATIC,
-    DC_KEPT_HAS_SNAPSHOTS,
-    DC_KEPT_WRITER_LOST,
-    DC_KEPT_VOLUME_REASONS,
-};
 
 extern const struct dc_kept_description {
     const char *name; /* For the annotation and the metric. */

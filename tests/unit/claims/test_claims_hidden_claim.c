@@ -180,7 +180,7 @@ static void test_rebind(void **state)
         parse("{\"metadata\":{\"name\":\"v\",\"uid\":\"v-1\",\"resourceVersion\":\"7\"}}");
     dc_autojson json_t *patch = NULL;
     dc_autojson json_t *other = NULL;
-    const struct dc_evidence unused = {DC_UNUSED_VOLUME, hidden, "hidden"};
+    const struct dc_permit unused = {.uid = dc_uid(volume), .may_delete = true};
     struct dc_err err = {0};
 
     (void)state;

@@ -136,6 +136,7 @@ void at_bound(struct dc_observed *o)
     o->hidden.phase = DC_HIDDEN_CLAIM_BOUND;
     o->hidden.volume_name = "v-1";
     o->volume = (struct dc_obs_volume){.exists = true,
+                                       .history = DC_HISTORY_UNUSED,
                                        .block = true,
                                        .attributes = "",
                                        .claim_uid = "p-1",
@@ -264,6 +265,11 @@ static void check_row(const struct plan_case *c, const struct dc_action *a)
 static void write_row(FILE *out, const struct plan_case *c, const struct dc_action *a)
 {
     static const char *const events[] = {"-", "Normal", "Warning", "Passing"};
+    static const char *const kept_reasons[] = {[DC_KEPT_MAYBE_USED] = "MaybeUsed",
+                                               [DC_KEPT_SHARED] = "Shared",
+                                               [DC_KEPT_NOT_EMPTY] = "NotEmpty",
+                                               [DC_KEPT_MAYBE_SHARED] = "MaybeShared",
+                                               [DC_KEPT_WRITER_LOST] = "WriterLost"};
 
     fprintf(out, "%s: %s", c->name, dc_action_name(a->kind));
     if (a->node[0])
@@ -281,7 +287,7 @@ static void write_row(FILE *out, const struct plan_case *c, const struct dc_acti
     if (a->kind == DC_ACT_CREATE_HIDDEN_CLAIM && a->route.supply > DC_SUPPLY_DEFERRED)
         fprintf(out, " supply=%d", (int)a->route.supply);
     if (a->kind == DC_ACT_RECLAIM_RETAIN)
-        fprintf(out, " disposal=%d", (int)a->disposal);
+        fprintf(out, " kept=%s", kept_reasons[a->permit.keep_reason]);
     if (a->refused)
         fprintf(out, " refused=%d", (int)a->refused);
     if (a->next_class)
