@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/storage/bundle.c - see bundle.h. */
+/* runtime/storage/bundle.c - reads the bundle annotations and labels of CSIDrivers and pods. */
 #include "runtime/storage/bundle.h"
 
 #include <stdio.h>

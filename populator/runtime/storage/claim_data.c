@@ -1,19 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/storage/claim_data.c - see claim_data.h. */
+/* runtime/storage/claim_data.c - decides whether a PVC contains its source's data. */
 #include "runtime/storage/claim_data.h"
 
 #include <string.h>
 
 #include "runtime/names.h"
 
-/* Kubernetes notes where it has chosen the claim: then the mark is that of an older fill. */
+/*
+ * If Kubernetes chose the PVC (bound-by-controller), our annotation is left over from an
+ * earlier PVC.
+ */
 bool dc_volume_is_filled(const json_t *volume)
 {
     return dc_json_annotation(volume, DC_NOTE_POPULATED_FROM) &&
            !dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER);
 }
 
-/* The claim was created with the name of its volume, which has the data of its source or of a backup. */
+/*
+ * Whether the PVC was created with the volumeName of a PV that contains its source's data, or a
+ * backup.
+ */
 static bool is_restored(const json_t *claim, const json_t *volume)
 {
     const char *from = dc_json_annotation(volume, DC_NOTE_POPULATED_FROM);
@@ -32,7 +38,10 @@ static bool is_accepted(const json_t *claim)
     return accepted && dc_json_text_is(claim, "spec.volumeName", accepted);
 }
 
-/* Of a snapshot, or the source of another populator, there is no mark. But a volume that was Available is not made from it. */
+/*
+ * Whether the PV must be checked. Snapshots and other populators leave no annotation, but a PV
+ * that was already Available cannot contain their data.
+ */
 static bool needs_volume(const json_t *claim)
 {
     return dc_is_our_claim(claim) ||
@@ -40,7 +49,9 @@ static bool needs_volume(const json_t *claim)
             dc_json_annotation(claim, DC_NOTE_BOUND_BY_CONTROLLER));
 }
 
-/* CDI records its result only on the PVC. Such PVCs exist beside CDI, and after a move from it. */
+/*
+ * CDI records its result only on the PVC. Such PVCs exist beside CDI, and after a move from it.
+ */
 static bool is_populated_by_cdi(const json_t *claim)
 {
     const char *phase = dc_json_annotation(claim, DC_NOTE_CDI_CLONE_PHASE);
@@ -55,7 +66,10 @@ static bool has_data(const json_t *claim, const json_t *volume)
 {
     if (dc_is_our_claim(claim))
         return dc_volume_is_filled(volume) || is_restored(claim, volume);
-    /* A provisioner without CSI ignores dataSourceRef, and can bind the PVC before it is translated. */
+    /*
+     * A provisioner without CSI ignores dataSourceRef, and can bind the PVC before Decant
+     * handles its CDI source.
+     */
     if (dc_references_cdi_source(claim) && !dc_json_at(volume, "spec.csi") &&
         !is_populated_by_cdi(claim))
         return dc_volume_is_filled(volume);

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/storage/claim_data.h - whether a claim has its data. Pure functions.
+ * runtime/storage/claim_data.h - pure functions that decide whether a PVC contains its source's
+ * data.
  *
- * Bound does not say so: Kubernetes binds a claim to any Available volume of its class, whatever source it names. The
- * proof is on the PersistentVolume, which users cannot write. The patch that gives a filled volume to its claim also marks
- * it, so a cache has both or neither, however far it is behind. The Population is for display, and proves nothing.
+ * Bound is not enough, because Kubernetes binds a PVC to any Available PV of its StorageClass,
+ * whatever its source is. The evidence is an annotation on the PV, which users cannot write.
+ * The rebind sets it in the same patch as the claimRef, so even a stale cache has both or
+ * neither. The Population is only informational.
  */
 #pragma once
 #include <stdbool.h>
@@ -13,22 +15,25 @@
 #include "runtime/frame/view.h"
 
 enum dc_claim_data {
-    DC_DATA_AWAITED, /* it is not Bound, or its volume is not seen as its own yet             */
-    DC_DATA_THERE,   /* filled; or made from another source, or it has none         */
-    DC_DATA_MISSING, /* it names a source, and has a volume that was not filled for it */
+    DC_DATA_AWAITED, /* The PVC is not Bound, or its PV does not reference it yet. */
+    DC_DATA_THERE,   /* The PVC has its source's data, or needs none. */
+    DC_DATA_MISSING, /* The PVC has a source, but its PV was not populated from it. */
 };
 
-/* Either may be NULL. volume: the PersistentVolume that the claim names. */
+/* Decides whether the PVC has its data. `volume` is its PV. Either argument may be NULL. */
 enum dc_claim_data dc_claim_data_of(const json_t *claim, const json_t *volume);
-/* The name of that volume, where it decides; else NULL. */
+/* Returns the name of the PV if dc_claim_data_of() needs it, or else NULL. */
 const char *dc_claim_proving_volume(const json_t *claim);
 
-/* The same, with the volume from the view. Inline, as Velero's plugin links the rest and has no caches. */
+/*
+ * Calls dc_claim_data_of() with the PV from the view. It is inline because the Velero plugin
+ * links this module without the caches.
+ */
 static inline enum dc_claim_data dc_claim_data_see(struct dc_view *v, const json_t *claim)
 {
     return dc_claim_data_of(claim,
                             dc_view_get(v, DC_KUBE_PV, NULL, dc_claim_proving_volume(claim)));
 }
 
-/* Whether the PersistentVolume was filled for the claim that it names. NULL is allowed. */
+/* Whether Decant populated the PV for the PVC in its claimRef. Accepts NULL. */
 bool dc_volume_is_filled(const json_t *volume);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/storage/destroy.c - checks the evidence, and builds the requests that can destroy data. */
+/*
+ * runtime/storage/destroy.c - checks the evidence, and builds the requests that can destroy
+ * data.
+ */
 #include "runtime/storage/destroy.h"
 
 #include <string.h>
@@ -214,7 +217,9 @@ void dc_keep_volume(struct dc_outcome *out, const json_t *volume, enum dc_kept_r
         set_annotation(&patch, DC_NOTE_KEPT_FOR, owner);
     if (reason == DC_KEPT_SHARED || reason == DC_KEPT_NOT_EMPTY)
         set_annotation(&patch, DC_NOTE_PRIVATE, "false");
-    /* No provisioner deletes a volume that it did not create, and its policy is not ours (I3). */
+    /*
+     * A static PV has no provisioner to delete it, and its reclaim policy must not change (I3).
+     */
     if (dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY))
         dc_retain_volume(&patch, volume);
     dc_patch(out, DC_KUBE_PV, volume, &patch);

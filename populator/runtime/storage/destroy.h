@@ -39,8 +39,9 @@ void dc_destroy_unchanged(struct dc_outcome *out, enum dc_kube_kind kind, const 
                           struct dc_evidence evidence);
 
 /*
- * Deletes one of Decant's PVCs, unless it has changed. `volume` is its PV, or NULL. If the permit
- * does not allow releasing the PV, this marks the PV as kept, and the next call deletes the PVC.
+ * Deletes one of Decant's PVCs, unless it has changed. `volume` is its PV, or NULL. If the
+ * permit does not allow releasing the PV, this marks the PV as kept, and the next call deletes
+ * the PVC.
  */
 void dc_destroy_claim(struct dc_outcome *out, const json_t *claim, const json_t *volume,
                       struct dc_permit permit);

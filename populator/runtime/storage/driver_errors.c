@@ -6,13 +6,16 @@
 
 static bool contains_any(const char *text, const char *const *phrases)
 {
-    /* Not our text: a driver's. */
+    /* Not our text: these messages come from CSI drivers. */
     while (*phrases && !strcasestr(text, *phrases))
         phrases++;
     return *phrases != NULL;
 }
 
-/* vSphere uses FailedPrecondition for its limit, and ResourceExhausted can also mean a full pool. */
+/*
+ * vSphere uses FailedPrecondition for its limit, and ResourceExhausted can also mean a full
+ * pool.
+ */
 bool dc_is_snapshot_limit_error(const char *message)
 {
     static const char *const limits[] = {"reaches the configured maximum", /* vSphere */
@@ -23,7 +26,7 @@ bool dc_is_snapshot_limit_error(const char *message)
                                          "snapshot limit",
                                          "snapshots per volume",
                                          NULL};
-    /* Waiting solves these. */
+    /* These phrases indicate throttling, which is temporary. */
     static const char *const throttling[] = {
         " rate", "concurrent", "pending", "in progress", "per minute", "per hour", NULL};
 

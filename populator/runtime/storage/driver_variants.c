@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/storage/driver_variants.c - profile defaults that depend on a StorageClass's parameters,
- * or on how the driver is installed. They have the same source as those in drivers.c.
+ * runtime/storage/driver_variants.c - profile defaults that depend on a StorageClass's
+ * parameters, or on how the driver is installed. They have the same source as those in
+ * drivers.c.
  */
 #include "runtime/storage/drivers.h"
 
@@ -10,7 +11,7 @@
 
 #include "base/num.h"
 
-#define KEY_SIZE 128 /* of the longest key, and more */
+#define KEY_SIZE 128 /* Larger than the longest key in variants[]. */
 
 /* The key is the provisioner, usually with a suffix from refinements[]. */
 static const struct {
@@ -87,7 +88,7 @@ struct condition {
         }                                                 \
     }
 
-/* The first row of the provisioner of which all conditions are met. */
+/* The first row that matches the provisioner and all of its conditions applies. */
 static const struct refinement {
     const char *provisioner, *suffix;
     struct condition all[2];
@@ -157,7 +158,10 @@ static bool is_met(const json_t *parameters, const struct condition *c)
     return !value;
 }
 
-/* *refined: the driver is one whose volumes depend on parameters. */
+/*
+ * Returns the suffix of the matching variant, or "". Sets `*refined` if the driver's profile
+ * depends on parameters.
+ */
 static const char *find_suffix(const json_t *class, const char *provisioner, bool *refined)
 {
     const json_t *parameters = json_object_get(class, "parameters");

@@ -2,27 +2,26 @@
 /*
  * runtime/storage/drivers.c - the table of storage traits.
  *
- * Profiles agree with CDI v1.66 (pkg/storagecapabilities/storagecapabilities.go), so that a cluster
- * gets the same volumes from both.
+ * Profiles agree with CDI v1.66 (pkg/storagecapabilities/storagecapabilities.go), so that a
+ * cluster gets the same volumes from both.
  *
- * A driver serves agents if its sources and manifests show all of this:
+ * Agents may call a driver if its source code and manifests show all of the following:
  *
- *   paths      its container has KUBELET/plugins/kubernetes.io/csi with mountPropagation Bidirectional,
- *              so that an agent sees what it stages and publishes there
- *   request    it takes from the request alone what it needs: paths, capability, Secrets, and the publish
- *              context, which our VolumeAttachment has as kubelet's would
- *   no pods    it looks for no pod that uses the volume, and needs nothing of one
- *   the end    after unpublish, unstage and detach the volume can be staged again, here or elsewhere
- *   its own    no class can make two volumes one place: runtime/storage/private_storage.h
+ *   - It mounts KUBELET/plugins/kubernetes.io/csi with Bidirectional propagation, so that an
+ *     agent sees the volumes that it stages and publishes there.
+ *   - It needs only the request: paths, capability, Secrets and publish context.
+ *   - It does not look for a pod that uses the volume.
+ *   - After unpublish, unstage and detach, the volume can be staged again on any node.
+ *   - No StorageClass can make two volumes share storage (see private_storage.h).
  *
- * These drivers do not, so worker pods populate their volumes:
+ * These drivers do not qualify, so worker pods populate their volumes:
  *
- *   driver.longhorn.io  NodePublishVolume compares the pods that use the volume with their states, and
- *                       refuses a volume whose last pod has ended (csi/node_server.go)
- *   nfs.csi.k8s.io      its container shares KUBELET/pods alone: what it mounts elsewhere, nobody else
- *                       sees (deploy/csi-nfs-node.yaml)
- *   smb.csi.k8s.io      owner and mode of all files come from the pod's fsGroup, by way of the capability
- *                       VOLUME_MOUNT_GROUP (pkg/smb/nodeserver.go)
+ *   - driver.longhorn.io: NodePublishVolume rejects a volume whose last pod has ended
+ *     (csi/node_server.go).
+ *   - nfs.csi.k8s.io: only mounts below KUBELET/pods are visible outside its container
+ *     (deploy/csi-nfs-node.yaml).
+ *   - smb.csi.k8s.io: file ownership and modes come from the pod's fsGroup, through
+ *     VOLUME_MOUNT_GROUP (pkg/smb/nodeserver.go).
  */
 #include "runtime/storage/drivers.h"
 
@@ -169,7 +168,7 @@ static const struct dc_storage_traits drivers[] = {
     {"kubernetes.io/vsphere-volume", .source = "as for csi.vsphere.vmware.com",
      .lifetime = DC_OUTLIVES_NODES},
 
-    /* Of the remaining drivers, only the profile is known. */
+    /* For the remaining drivers, only the StorageProfile defaults are known. */
     {"kubevirt.io.hostpath-provisioner", .profile = {.modes = "Of"}},
     {"kubevirt.io/hostpath-provisioner", .profile = {.modes = "Of"}},
     {"k8s.io/minikube-hostpath", .profile = {.modes = "Of"}},

@@ -20,7 +20,7 @@ enum dc_volume_lifetime {
 /* What a new Block volume contains. */
 enum dc_new_space {
     DC_SPACE_UNKNOWN,
-    /* Nobody's data, though not necessarily zeros. */
+    /* No earlier user's data, but not necessarily zeros. */
     DC_SPACE_ERASED,
     DC_SPACE_ZEROS,
 };
@@ -48,15 +48,15 @@ struct dc_storage_traits {
     bool is_prefixed;
     /* Where the traits were looked up, or NULL if only the profile is known. */
     const char *source;
-    /* The evidence for single traits. Where one is NULL, `source` applies. */
+    /* References for individual traits. If one is NULL, `source` applies. */
     struct {
         const char *lifetime, *new_space, *modes;
         const char *cross_zones, *outlive_volume, *max_snapshots, *restores;
     } sources;
 
-    /* The node plugin serves an agent as it serves kubelet. */
+    /* Agents can call the driver's node plugin in the same way as kubelet. */
     bool serves_agents;
-    /* Agents have populated its volumes in a test. */
+    /* Direct mode has been tested with this driver. */
     bool was_run;
     /* Each volume gets its own disk, subvolume or directory, in any StorageClass. */
     bool isolates_volumes;
@@ -77,7 +77,7 @@ struct dc_storage_traits {
     /* A read-only volume is mounted without replaying its journal. */
     bool skips_journal;
 
-    /* A snapshot can be restored where its volume cannot be reached. */
+    /* A snapshot can be restored in a different zone from its volume. */
     bool snapshots_cross_zones;
     /* Deleting a volume leaves its snapshots usable. */
     bool snapshots_outlive_volume;
@@ -98,7 +98,7 @@ struct dc_storage_traits {
     struct dc_profile_defaults profile;
 };
 
-/* Never NULL. */
+/* Returns the driver's traits, which are all zero for an unknown driver. Never returns NULL. */
 const struct dc_storage_traits *dc_driver_traits(const char *driver);
 
 /* --- driver_errors.c --- */
@@ -110,6 +110,9 @@ bool dc_is_snapshot_limit_error(const char *message);
 
 enum dc_driver_match { DC_DRIVER_KNOWN, DC_DRIVER_UNKNOWN, DC_DRIVER_PARAMETERS_UNKNOWN };
 
-/* *ret is NULL unless the result is DC_DRIVER_KNOWN. */
+/*
+ * Looks up the StorageProfile defaults for a StorageClass. `*ret` is NULL unless the result is
+ * DC_DRIVER_KNOWN.
+ */
 enum dc_driver_match dc_find_profile_defaults(const json_t *class,
                                               const struct dc_profile_defaults **ret);

@@ -13,8 +13,8 @@
 extern const struct dc_kept_description {
     const char *name; /* For the annotation and the metric. */
     const char *cause;
-    const char *remedy;   /* Leads up to the command. */
-    bool deletes_storage; /* Otherwise the command deletes only the PV object. */
+    const char *remedy;   /* Advice that is printed before the kubectl command. */
+    bool deletes_storage; /* The command deletes the storage too, not only the PV object. */
 } dc_kept_reasons[DC_KEPT_VOLUME_REASONS];
 
 bool dc_volume_is_retained(const json_t *volume);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/storage/new_claim.c - completes a claim for policies, provisioners and drivers. */
+/*
+ * runtime/storage/new_claim.c - adapts a new PVC to the cluster's policies, provisioners and
+ * drivers.
+ */
 #include "runtime/storage/new_claim.h"
 
 #include <string.h>
@@ -38,13 +41,17 @@ static bool is_wanted(const struct dc_opt_list *listed, const json_t *class, con
     return dc_class_reads(class, where, key) && dc_check_copied_key(key, &ignored) == 0;
 }
 
-/* where: "labels" or "annotations". The claim's own stay. False: out of memory. */
+/*
+ * Copies the required "labels" or "annotations" from `user`, without overwriting any. Returns
+ * false if out of memory.
+ */
 static bool copy_wanted(json_t *claim, const json_t *user, const json_t *class,
                         const char *where, const struct dc_opt_list *listed)
 {
     json_t *metadata = json_object_get(claim, "metadata"), *value;
     const json_t *own = json_object_get(metadata, where);
-    dc_autojson json_t *all = own ? json_deep_copy(own) : json_object(); /* own may be shared */
+    /* Work on a copy, because other objects may share `own`. */
+    dc_autojson json_t *all = own ? json_deep_copy(own) : json_object();
     const char *key;
 
     json_object_foreach (json_object_get(json_object_get(user, "metadata"), where), key,
@@ -58,8 +65,8 @@ static bool copy_wanted(json_t *claim, const json_t *user, const json_t *class,
 }
 
 /*
- * csi-provisioner fails a claim whose selected node has no topology keys for a driver that
- * announces topology, as Ceph RBD does: pkg/controller/topology.go.
+ * csi-provisioner fails a PVC whose selected node has no topology keys if the driver advertises
+ * topology, as Ceph RBD does (pkg/controller/topology.go).
  */
 static bool refuses_node(struct dc_view *view, const json_t *class, const char *node)
 {
@@ -73,7 +80,7 @@ static bool refuses_node(struct dc_view *view, const json_t *class, const char *
     return driver && json_array_size(json_object_get(driver, "topologyKeys")) == 0;
 }
 
-/* The class that the claim names, or that the API server will give it. */
+/* Returns the PVC's StorageClass, or the default class that the API server will assign. */
 static const json_t *find_class(struct dc_view *view, const json_t *claim)
 {
     if (dc_json_str(claim, "spec.storageClassName"))

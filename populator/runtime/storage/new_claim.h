@@ -7,25 +7,28 @@
 #include "runtime/frame/reconciler.h"
 
 /*
- * Create `claim`, which is stolen, with what the cluster wants of every claim:
+ * Creates a PVC, taking ownership of `claim`, after adapting it to the cluster:
  *
- *   - those labels and annotations of `user`, the claim for whose sake it is made, that the
- *     options or the class's templates name. user may be NULL.
- *   - the front class, if it names a source of ours or of CDI in a class without CSI.
- *   - no selected node where the provisioner would refuse one.
+ *   - Labels and annotations are copied from the user's PVC `user`, which may be NULL, if the
+ *     controller's options or the StorageClass's templates require them.
+ *   - A PVC with a Decant or CDI source gets the front class if its StorageClass lacks CSI.
+ *   - The selected node is removed if the provisioner would reject it.
  *
- * The view has the kind StorageClass, and CSINode too if the claim has a selected node.
+ * The controller must watch StorageClasses, and also CSINodes if the PVC has a selected node.
  */
 void dc_create_claim(struct dc_view *view, const json_t *user, json_t *claim,
                      struct dc_outcome *out);
 
 /*
- * A new spec.selector for a temporary copy, which matches no PV. Without it, Kubernetes could bind
- * the copy to somebody's Available PV, and deleting the copy would delete that PV (I20).
+ * A new spec.selector for a temporary copy, which matches no PV. Without it, Kubernetes could
+ * bind the copy to somebody's Available PV, and deleting the copy would delete that PV (I20).
  */
 json_t *dc_make_copy_selector(void);
-/* Whether the PVC has any other selector. */
+/* Whether the PVC has a selector other than the one from dc_make_copy_selector(). */
 bool dc_claim_selects_volumes(const json_t *claim);
 
-/* DC_BAD_INPUT: the cluster or we know by this label or annotation what a claim is. */
+/*
+ * Fails with DC_BAD_INPUT if a label or annotation is reserved, and must not be copied to
+ * temporary PVCs.
+ */
 int dc_check_copied_key(const char *key, struct dc_err *err);

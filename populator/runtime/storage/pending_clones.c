@@ -13,7 +13,7 @@ const char *dc_source_key(const char *kind, const char *name, char ret[DC_SOURCE
     return ret;
 }
 
-/* ref: {kind, name, namespace}, in object. */
+/* Adds an index key for `ref`, a {kind, name, namespace} reference inside `object`. */
 static void add_reference(const json_t *object, const json_t *ref, struct dc_keys *ret)
 {
     const char *ns = dc_json_text_or_empty(ref, "namespace");
@@ -47,7 +47,10 @@ static void add_claim_key(const json_t *claim, struct dc_keys *ret)
 static const struct dc_index clones = {DC_KUBE_CLONE, add_clone_key};
 static const struct dc_index unbound_claims = {DC_KUBE_PVC, add_claim_key};
 
-/* A DataVolume deletes its Clone when it is done; other Clones stay, and their claims are bound then. */
+/*
+ * A DataVolume deletes its Clone when it finishes. Any other Clone is finished once its PVCs
+ * are bound.
+ */
 static bool is_unfinished(struct dc_view *v, const json_t *clone)
 {
     char key[DC_SOURCE_KEY_SIZE];

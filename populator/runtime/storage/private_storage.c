@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/storage/private_storage.c - the parameters by which drivers choose a volume's place.
+ * runtime/storage/private_storage.c - interprets the StorageClass parameters that select a PV's
+ * directory.
  */
 #include "runtime/storage/private_storage.h"
 
@@ -11,12 +12,15 @@
 #include "base/num.h"
 #include "runtime/storage/storage_class.h"
 
-/* Without its parameter, each of these drivers names the place after the volume. */
+/*
+ * The parameters that select a directory or share. Without its parameter, each driver names the
+ * directory after the PV.
+ */
 static const struct place {
-    const char *parameter; /* drivers take it in any case of letters */
+    const char *parameter; /* Case-insensitive. */
     const char *driver;
-    bool of_any_driver; /* the word means the same wherever it is used */
-    /* Another parameter, which makes places unique unless it is "false". */
+    bool of_any_driver; /* The parameter has the same meaning for other drivers. */
+    /* Another parameter, which makes the directories unique unless it is "false". */
     const char *only_if_false;
 } places[] = {
     {"subDir", "nfs.csi.k8s.io", true, NULL},
@@ -116,7 +120,10 @@ bool dc_volume_is_private(const json_t *volume, const json_t *class, bool driver
     const bool is_isolated = driver_isolates || is_declared(volume, "true") ||
                              is_declared(class, "true") ||
                              dc_json_text_is(volume, "spec.volumeMode", "Block");
-    /* A class can be deleted, and made again with other parameters. */
+    /*
+     * A StorageClass that is newer than the PV has been recreated, possibly with other
+     * parameters.
+     */
     const bool made_it = dc_json_compare_creation(class, volume) <= 0;
 
     return (is_isolated || made_it) && !is_declared(volume, "false") &&

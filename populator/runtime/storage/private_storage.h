@@ -1,30 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/storage/private_storage.h - whether the storage of a new volume is that volume's
- * alone (I18).
+ * runtime/storage/private_storage.h - decides whether a PV has storage of its own (I18).
  *
- * Drivers of file servers let a class name the directory, so that many volumes can be one. To
- * delete one of them is then to delete all.
+ * File server drivers let a StorageClass specify the directory, so several PVs can share one.
+ * Deleting any of them then deletes the data of all.
  */
 #pragma once
 #include "runtime/names.h"
 
 /*
- * On a StorageClass, by an administrator: "true" or "false" decides what neither its parameters
- * nor its driver show. On a volume, by us: what was proven at the rebind, or found by a fill.
+ * "true" or "false". Administrators set it on a StorageClass to override the detection. Decant
+ * sets it on a PV when it rebinds or keeps that PV.
  */
 #define DC_NOTE_PRIVATE DC_PREFIX "private-storage"
 
-/* Whether this class would put hidden claims into one place; ret says by what, "KEY: VALUE". */
+/*
+ * Whether PVs of this StorageClass would share a directory. If so, `ret` gets the responsible
+ * "KEY: VALUE".
+ */
 bool dc_class_shares_storage(const json_t *class, char *ret, size_t size);
 /* Whether two PVCs of the same name would get the same directory. */
 bool dc_class_names_storage_after_claim(const json_t *class);
-/* Whether each new volume gets storage of its own. is_isolated: the driver or volume mode says so. */
+/*
+ * Whether each new PV gets its own storage. `is_isolated` means that the driver or the volume
+ * mode normally guarantees that.
+ */
 bool dc_class_is_private(const json_t *class, bool is_isolated);
-/* Whether that place would be the same for the claims of different namespaces. */
+/* Whether PVCs from different namespaces would share a directory. */
 bool dc_class_mixes_namespaces(const json_t *class);
 /*
- * Whether it is proven that deleting this provisioned volume deletes no other's data. class may
- * be NULL. driver_isolates: its driver is known to make a disk or a subvolume for each volume.
+ * Whether deleting this provisioned PV certainly deletes no other PV's data. `class` may be
+ * NULL. `driver_isolates` means that the driver creates a disk or subvolume for each PV.
  */
 bool dc_volume_is_private(const json_t *volume, const json_t *class, bool driver_isolates);

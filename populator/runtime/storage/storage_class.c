@@ -74,7 +74,7 @@ const char *dc_class_fs_type(const json_t *class)
 {
     const char *type = dc_class_parameter(class, "csi.storage.k8s.io/fstype");
 
-    if (!type) /* the older name, which external-provisioner reads too */
+    if (!type) /* external-provisioner also accepts this older name. */
         type = dc_class_parameter(class, "fstype");
     return type && type[0] ? type : "ext4";
 }
@@ -86,7 +86,7 @@ bool dc_class_is_static(const json_t *class)
     return dc_json_text_is(class, "provisioner", "kubernetes.io/no-provisioner");
 }
 
-/* A driver's name has only letters, digits, dashes and dots: CSI, GetPluginInfoResponse. */
+/* A CSI driver's name cannot contain a slash (CSI specification, GetPluginInfoResponse). */
 bool dc_class_lacks_csi(const json_t *class)
 {
     return strchr(dc_json_text_or_empty(class, "provisioner"), '/') && !dc_class_behind(class);
@@ -105,16 +105,19 @@ const char *dc_front_name(const char *class, char ret[DC_CLASS_NAME_SIZE])
     return ret;
 }
 
-/* --- Classes that depend on the claim --- */
+/* --- StorageClasses whose parameters depend on the PVC --- */
 
-/* The templates of external-provisioner and local-path; of the NFS driver; of EBS's tags. */
+/*
+ * Matches the template syntax of external-provisioner and local-path, of the NFS driver, and of
+ * EBS tags.
+ */
 bool dc_names_namespace(const char *value)
 {
     return strcasestr(value, "pvc.namespace") || strcasestr(value, "pvc.metadata.namespace") ||
            strstr(value, ".PVCNamespace");
 }
 
-/* The name of a parameter that names a Secret with this template; NULL: there is none. */
+/* Returns the name of a Secret parameter that contains this template, or NULL. */
 static const char *find_secret_with(const json_t *class, const char *template)
 {
     const char *key;
@@ -128,7 +131,7 @@ static const char *find_secret_with(const json_t *class, const char *template)
     return NULL;
 }
 
-/* Each key service of ceph-csi is told the claim's namespace as its tenant: internal/kms. */
+/* ceph-csi passes the PVC's namespace to every KMS as the tenant (internal/kms). */
 bool dc_class_has_tenant_keys(const json_t *class)
 {
     return dc_declared_or(class, DC_NOTE_PER_TENANT,
@@ -159,7 +162,7 @@ bool dc_class_names_claim(const json_t *class, char *ret, size_t size)
     return key;
 }
 
-/* Templates have the key behind a dot, or in quotes of either kind. */
+/* Whether a template references `key`, either after a dot or in quotes. */
 static bool names_key(const char *text, const char *key)
 {
     for (const char *at = text + 1; key[0] && (at = strstr(at, key)) != NULL; at++)

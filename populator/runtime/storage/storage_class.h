@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * runtime/storage/storage_class.h - what a StorageClass says of how its volumes have to be
- * asked for.
+ * runtime/storage/storage_class.h - interprets a StorageClass, to find out how its volumes must
+ * be requested.
  *
- * A provisioner without CSI gives a claim an empty volume, whatever its dataSourceRef says. So
- * our claims name a front class, which nobody provisions, and only their hidden claims name the
- * class behind it. A class may be NULL in all of these functions.
+ * A provisioner without CSI ignores dataSourceRef, and gives the PVC an empty volume. So such
+ * PVCs use a front class, which has no real provisioner, and only their temporary PVCs use the
+ * real StorageClass. All functions accept NULL for `class`.
  */
 #pragma once
 #include <stdbool.h>
@@ -15,18 +15,18 @@
 
 struct dc_view;
 
-/* deploy/rbac/admission-classes.yaml has these two as well. */
+/* Keep these two values in sync with deploy/rbac/admission-classes.yaml. */
 #define DC_FRONT_PROVISIONER DC_PREFIX "front"
 #define DC_FRONT_SUFFIX      "-decant"
 #define DC_CLASS_NAME_SIZE   (254 + sizeof DC_FRONT_SUFFIX)
 
-/* Annotations by which an administrator decides what a class's driver and parameters do not. */
+/* StorageClass annotations with which an administrator overrides the detected behaviour. */
 #define DC_NOTE_PER_TENANT          DC_PREFIX "provision-in-namespace"
 #define DC_NOTE_ZEROED              DC_PREFIX "reads-as-zeros"
 #define DC_NOTE_ZERO_BEYOND_IMAGE   DC_PREFIX "zero-beyond-image"
 #define DC_NOTE_EXACT_RESTORES      DC_PREFIX "exact-restores"
 #define DC_NOTE_BACKGROUND_RESTORES DC_PREFIX "background-restores"
-#define DC_NOTE_FILL_MODE           DC_PREFIX "fill-mode" /* "direct" or "worker" */
+#define DC_NOTE_FILL_MODE           DC_PREFIX "fill-mode" /* "direct" or "worker". */
 
 /* On a PVC, for local-path-provisioner: "local" requests a PV to which fsGroup applies. */
 #define DC_NOTE_VOLUME_TYPE "volumeType"
@@ -35,14 +35,15 @@ struct dc_view;
 #define DC_NOTE_DEFAULT_CLASS  "storageclass.kubernetes.io/is-default-class"
 
 /*
- * The newest class with this annotation, and of those the first by name, as Kubernetes chooses
- * (pkg/volume/util/storageclass.go, GetDefaultClass). NULL: there is none.
+ * Returns the default StorageClass, or NULL. Like Kubernetes (GetDefaultClass in
+ * pkg/volume/util/storageclass.go), it chooses the newest class with the annotation, and then
+ * the first by name.
  */
 const json_t *dc_default_class(const json_t *classes, const char *note);
 
-/* Whether the annotation is this word, in any case of letters. */
+/* Whether the annotation equals `word`, ignoring case. */
 bool dc_is_declared(const json_t *object, const char *note, const char *word);
-/* An annotation that is "true" or "false"; `otherwise` if it is neither. */
+/* Returns the value of a "true" or "false" annotation, or `otherwise` if it is neither. */
 bool dc_declared_or(const json_t *object, const char *note, bool otherwise);
 
 /* Whether an administrator has exempted the space beyond an image from zeroing. */
@@ -51,60 +52,79 @@ static inline bool dc_class_exempts_tail(const json_t *class)
     return dc_is_declared(class, DC_NOTE_ZERO_BEYOND_IMAGE, "false");
 }
 
-/* A format for the command that does so, which takes the name of the StorageClass. */
+/*
+ * A format string for the command that disables zeroing beyond the image. Its argument is the
+ * StorageClass's name.
+ */
 #define DC_EXEMPT_TAIL_COMMAND \
     "kubectl annotate --overwrite storageclass %s " DC_NOTE_ZERO_BEYOND_IMAGE "=false"
 
-/* Drivers take the name of a parameter in any case of letters. NULL: it is not set. */
+/* Returns a StorageClass parameter, or NULL. Like drivers, it ignores the case of the name. */
 const char *dc_class_parameter(const json_t *class, const char *name);
-/* The file system that the class names, else ext4, which is the default of most drivers. */
+/*
+ * Returns the StorageClass's file system type, or ext4, which is the default of most drivers.
+ */
 const char *dc_class_fs_type(const json_t *class);
 
-/* ceph-csi takes every spelling that Go's ParseBool does, so any other than "false" counts. */
+/*
+ * Any value other than "false" counts as on, because ceph-csi accepts every spelling of Go's
+ * ParseBool.
+ */
 bool dc_parameter_is_on(const char *value);
 
-/* --- Who fills and reads the volumes --- */
+/* --- Direct mode or worker mode --- */
 
 enum dc_fill_mode {
     DC_MODE_WORKER,
-    DC_MODE_KNOWN,  /* agents, and worker pods where that fails */
-    DC_MODE_LISTED, /* agents in any case, as an administrator has said so */
+    DC_MODE_KNOWN,  /* Use agents, and fall back to worker pods. */
+    DC_MODE_LISTED, /* An administrator has chosen agents, so there is no fallback. */
 };
 
 struct dc_driver_trust {
-    bool bundled;             /* it has agents of its own */
-    bool listed, listed_only; /* by the controller's options */
-    bool known;               /* to serve agents as it serves kubelet */
+    bool bundled;             /* The driver runs its own agents. */
+    bool listed, listed_only; /* From --direct-driver and --listed-drivers-only. */
+    bool known;               /* The driver is known to work with agents. */
 };
 
 enum dc_fill_mode dc_class_fill_mode(const json_t *class, struct dc_driver_trust driver);
 
 /* --- Classes without CSI --- */
 
-/* Whether administrators make its volumes by hand. */
+/* Whether the StorageClass has only static PVs. */
 bool dc_class_is_static(const json_t *class);
 /* Whether the provisioner has a name that no CSI driver can have. */
 bool dc_class_lacks_csi(const json_t *class);
-/* The name of the class behind a front class; NULL: this is no front class. */
+/*
+ * Returns the name of the real StorageClass behind a front class, or NULL for any other class.
+ */
 const char *dc_class_behind(const json_t *class);
 const char *dc_front_name(const char *class, char ret[DC_CLASS_NAME_SIZE]);
 
-/* The view has the kind StorageClass, here and below. */
+/*
+ * Whether PVCs must use this StorageClass's front class. The controller must watch
+ * StorageClasses for this function and the next two.
+ */
 bool dc_class_needs_front(struct dc_view *view, const json_t *class);
-/* The name of the class in which a claim's volume is made. NULL: the claim names none. */
+/*
+ * Returns the name of the PVC's real StorageClass, resolving a front class. Returns NULL if it
+ * is unset.
+ */
 const char *dc_claim_class_name(struct dc_view *view, const json_t *claim);
-/* That class, also of a PersistentVolume; NULL: there is none. */
+/* Returns the real StorageClass of a PVC or PV, or NULL. */
 const json_t *dc_class_of(struct dc_view *view, const json_t *claim);
 
-/* --- Classes that depend on the claim --- */
+/* --- StorageClasses whose parameters depend on the PVC --- */
 
-/* Whether a parameter's value has a template for the claim's namespace. */
+/* Whether a parameter's value contains a template for the PVC's namespace. */
 bool dc_names_namespace(const char *value);
 /* Whether the driver has to see the user's namespace: for a directory, a tag or a key. */
 bool dc_class_is_per_tenant(const json_t *class);
-/* Whether even a temporary volume is of no use without the Secrets of that namespace. */
+/* Whether even a scratch volume needs Secrets or keys from the user's namespace. */
 bool dc_class_has_tenant_keys(const json_t *class);
-/* Whether it names a Secret that no claim of ours can have; ret says by what, "KEY: VALUE". */
+/*
+ * Whether the StorageClass derives a Secret from the PVC in a way that fails for temporary
+ * PVCs. If so, `ret` gets the parameter as "KEY: VALUE".
+ */
 bool dc_class_names_claim(const json_t *class, char *ret, size_t size);
 /* Whether the provisioner or a template reads this key of a PVC's "labels" or "annotations". */
 bool dc_class_reads(const json_t *class, const char *where, const char *key);

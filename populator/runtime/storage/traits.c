@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/storage/traits.c - applies a StorageClass's annotations to the traits of its driver. */
+/*
+ * runtime/storage/traits.c - applies a StorageClass's annotations to the traits of its driver.
+ */
 #include "runtime/storage/traits.h"
 
 #include <limits.h>
@@ -129,7 +131,10 @@ struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *cl
         resolve_traits(driver ? driver : dc_json_text_or_empty(class, "provisioner"),
                        dc_json_str(volume, "spec.csi.volumeAttributes.encrypted"), class);
 
-    /* The PV's own StorageClass is gone, and may have declared that snapshots need their volume. */
+    /*
+     * The PV's own StorageClass is gone, and may have declared that snapshots need their
+     * volume.
+     */
     if (driver && dc_json_str(volume, "spec.storageClassName") &&
         !dc_json_text_is(class, "provisioner", driver))
         traits.snapshots_outlive_volume = false;

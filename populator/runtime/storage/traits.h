@@ -17,10 +17,16 @@
 
 struct dc_storage_traits dc_class_traits(const json_t *class);
 
-/* The PV's own driver and attributes count, because its class can be replaced. */
+/*
+ * Returns the traits of a PV. Its own driver and attributes take precedence, because its
+ * StorageClass can be replaced.
+ */
 struct dc_storage_traits dc_volume_traits(const json_t *volume, const json_t *class);
 
-/* Returns false, and leaves *ret alone, if max-snapshots is missing or invalid. 0 means no limit. */
+/*
+ * Returns false, and leaves *ret alone, if max-snapshots is missing or invalid. 0 means no
+ * limit.
+ */
 bool dc_get_declared_snapshot_limit(const json_t *class, unsigned *ret);
 
 /* Parses a list such as "ReadWriteOnce, ROX". Returns 0 if it is NULL or invalid. */

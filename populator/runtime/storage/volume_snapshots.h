@@ -3,7 +3,10 @@
 #pragma once
 #include "runtime/frame/view.h"
 
-/* Whether a VolumeSnapshotContent was taken of this PV. A pre-provisioned one does not tell. */
+/*
+ * Whether a VolumeSnapshotContent was taken of this PV. Always false for a pre-provisioned
+ * content, which does not record its source.
+ */
 bool dc_is_snapshot_of(const json_t *content, const json_t *volume);
 
 /* The VolumeSnapshotContents of a PV, as an array that the view holds. The PV may be NULL. */
