@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/agent_checks.c - calls ListFills, reports agents that do not respond, and cancels orphaned fills. */
+/*
+ * claims/agent_checks.c - calls ListFills, reports agents that do not respond, and cancels
+ * orphaned fills.
+ */
 #include "claims/agent_checks.h"
 
 #include <stdlib.h>
@@ -16,8 +19,8 @@
 struct agent {
     uint64_t checked_ms, due_ms, turn_ms;
     unsigned failures;
-    char *unreachable_node; /* Its key in dc_caches_unreachable_nodes(), or NULL. */
-    json_t *orphans;        /* ID of the fill -> its generation */
+    char *unreachable_node; /* The agent's key in dc_caches_unreachable_nodes(), or NULL. */
+    json_t *orphans;        /* Maps the ID of each orphaned fill to its generation. */
 };
 
 static void forget_failures(void *context, void *state)
@@ -42,7 +45,9 @@ static void note_failure(const struct dc_view *view, const char *node, struct ag
     out->incomplete |=
         !dc_text_set(&a->unreachable_node, node) ||
         !dc_json_put(dc_caches_unreachable_nodes(view->caches), node, json_true());
-    /* The count keeps the event fresh, which decant doctor relies on. */
+    /*
+     * The changing count makes each event a new one. `decant doctor` relies on recent events.
+     */
     dc_add_event(out, DC_KUBE_WARNING, "AgentUnreachable",
                  "the controller cannot reach the agent on node %s (%u attempts): %s", node,
                  a->failures, err->msg);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/apply.c - takes the answers to the last action, and begins the next one. Actions that are one write are here. */
+/*
+ * claims/apply.c - processes the responses to the last action, and starts the next one. It also
+ * implements the actions that need only one API write.
+ */
 #include "claims/apply.h"
 
 #include <inttypes.h>
@@ -21,12 +24,12 @@
 #include "observe/writer.h"
 #include "runtime/storage/destroy.h"
 
-/* Volumes that are lost more seldom than this are no series of losses, and the next one is made at once. */
+/* The back-off for new volumes is reset if no volume has been discarded for this long. */
 #define CALM_MS 600000u
 
-/* --- Answers --- */
+/* --- Responses --- */
 
-/* What lasts is for the claim's owner to hear of. */
+/* Counts a failed action. A persistent error is also saved, to be reported on the PVC. */
 static void note_failure(struct dc_action_run *run, const struct dc_err *err, bool lasts)
 {
     struct dc_last_action *last = &run->entry->last;
@@ -45,18 +48,24 @@ static void note_failure(struct dc_action_run *run, const struct dc_err *err, bo
                    err->msg);
     last->refused = last->kind;
     (void)dc_text_set(&last->refusal, text);
+    /* Wake the PVCs that are waiting for this cached volume. */
     if (strcmp(dc_text(run->entry->ns), run->view->config->volumes_ns) == 0)
-        dc_wake_topic(run->claims->work,
-                      run->entry->uid); /* claims that wait for this cached volume */
+        dc_wake_topic(run->claims->work, run->entry->uid);
 }
 
-/* These come between two tries of another action, whose refusal outlasts them. */
+/*
+ * These actions can run between two tries of a rejected action, and do not clear its saved
+ * error.
+ */
 static bool is_interlude(enum dc_action_kind kind)
 {
     return kind == DC_ACT_PROBE || kind == DC_ACT_READ_SECRETS || kind == DC_ACT_GIVE_UP_CACHE;
 }
 
-/* What is there already, or gone already, is no failure. NULL: there is none. */
+/*
+ * Returns the first failed response, or NULL. "Already exists" and "already deleted" count as
+ * success.
+ */
 static const struct dc_answer *find_failure(const struct dc_view *view,
                                             enum dc_action_kind kind)
 {
@@ -70,15 +79,15 @@ static const struct dc_answer *find_failure(const struct dc_view *view,
     return NULL;
 }
 
-/* What the end of a hidden claim means for the next one. */
+/* Updates the retry state after a temporary PVC has been deleted. */
 static void learn_from_deletion(struct dc_action_run *run)
 {
     struct dc_entry *e = run->entry;
     uint64_t now_ms = run->view->now_ms;
 
-    dc_probe_forget(&e->probe); /* the next one is made for the source as it is then */
+    dc_probe_forget(&e->probe); /* The next attempt must probe the source again. */
     e->by_pod = e->by_pod || e->last.by_pod;
-    if (e->last.refused_by) /* other claims need not find that out for themselves */
+    if (e->last.refused_by) /* Spare other PVCs of this StorageClass the same failure. */
         dc_refusals_add(&run->claims->observer.refusals, e->last.refused_by, now_ms);
     if (e->last.rejected)
         dc_entry_reject(e, e->last.rejected, now_ms);
@@ -117,7 +126,7 @@ bool dc_take_answers(struct dc_action_run *run)
     enum dc_step step =
         run->view->step == DC_STEP_POLL_SECRETS ? DC_STEP_NONE : (enum dc_step)run->view->step;
     const struct dc_agent_answer *answer = dc_agent_answer(run->view);
-    /* Their actions judge what was refused. */
+    /* These steps handle failed requests themselves. */
     bool tolerant =
         step == DC_STEP_SECRETS || step == DC_STEP_CERTIFICATE || step == DC_STEP_LABELS;
     const struct dc_answer *failure =
@@ -140,9 +149,12 @@ bool dc_take_answers(struct dc_action_run *run)
     return has_probed;
 }
 
-/* --- Actions that are one write --- */
+/* --- Actions that need one API write --- */
 
-/* Only cached volumes are copied from. One that the driver has cloned has the sum of its origin. */
+/*
+ * Returns the content checksum to record, or "". Only cached volumes need one, to verify copies
+ * of them. A volume that the driver has cloned inherits the checksum of its source.
+ */
 static const char *find_kept_sum(const struct dc_action_run *run)
 {
     const struct dc_obs_cache *c = &run->s->observed.cache;
@@ -163,7 +175,8 @@ static int make_fill_patch(const struct dc_action_run *run, json_t **ret, struct
     if (run->s->observed.writer.nothing_stored)
         dc_kube_patch_add(&empty, json_sprintf("%" PRId64, run->action->generation), "metadata",
                           "annotations", DC_NOTE_EMPTY_BEFORE);
-    (void)json_array_extend(*ret, empty.ops); /* Without it, the volume counts as written. */
+    /* If this fails, the volume merely counts as written. */
+    (void)json_array_extend(*ret, empty.ops);
     return 0;
 }
 
@@ -199,7 +212,8 @@ static void record_on_hidden_claim(struct dc_action_run *run)
 {
     json_t *ops = NULL;
 
-    dc_secrets_forget(&run->entry->secrets); /* an attempt is over, or has not begun */
+    /* Drop the credentials. The next StartFill reads them again. */
+    dc_secrets_forget(&run->entry->secrets);
     if (make_hidden_patch(run, &ops, &run->out->failure) == 0)
         dc_add_patch(run->out, DC_KUBE_PVC, run->s->hidden, ops);
 }
@@ -289,8 +303,9 @@ static void delete_hidden_claim(struct dc_action_run *run)
                       was_refused ? dc_json_text_or_empty(refused, "spec.storageClassName")
                                   : "");
     (void)dc_text_set(&e->last.rejected, a->rejects ? s->observed.hidden.node : "");
+    /* Without a finalizer, no later action would release the fill. */
     if (!s->observed.hidden.finalizer)
-        dc_release_fill_later(run); /* no later action will */
+        dc_release_fill_later(run);
     dc_destroy_claim(run->out, s->hidden, s->volume, a->permit);
 }
 
@@ -308,7 +323,10 @@ static void detach_volume(struct dc_action_run *run)
     dc_delete(run->out, DC_KUBE_VOLUMEATTACHMENT, run->s->attachment);
 }
 
-/* external-attacher 4 detaches only for an object that has its finalizer: csi_handler.go, syncDetach. */
+/*
+ * Removes our VolumeAttachment without detaching the volume. external-attacher 4 detaches only
+ * if the object has its finalizer (csi_handler.go, syncDetach).
+ */
 static void hand_over_attachment(struct dc_action_run *run)
 {
     const json_t *ours = run->s->attachment;
@@ -359,7 +377,10 @@ static void delete_worker(struct dc_action_run *run)
         dc_delete(run->out, DC_KUBE_POD, run->s->export_pod);
 }
 
-/* A second PersistentVolume goes first, so that it is never bound again. Kubernetes keeps it until its claim is gone. */
+/*
+ * Deletes the PVC that a copy reads from. If it has an alias PV, that is deleted first so that
+ * it cannot be bound again; Kubernetes keeps the PV until the PVC is gone.
+ */
 static void delete_copy_source(struct dc_action_run *run)
 {
     if (run->s->second_volume && !dc_json_is_deleting(run->s->second_volume))
@@ -401,7 +422,10 @@ static void ask_cache(struct dc_action_run *run)
     dc_cache_ask(view, &wish, run->out);
 }
 
-/* A spare or a local copy that finds its origin damaged is not what is wrong. */
+/*
+ * Returns the cache PVC to mark as unusable. If a spare or a local copy finds that the cached
+ * volume is corrupt, the cached volume is at fault.
+ */
 static const json_t *find_given_up(const struct dc_observation *s, const struct dc_action *a)
 {
     const bool is_damaged =
@@ -423,7 +447,10 @@ static void give_up_cache(struct dc_action_run *run)
         dc_refusals_add(&run->claims->observer.crowded,
                         dc_json_text_or_empty(claim, "spec.storageClassName"),
                         run->view->now_ms);
-    /* The rival may be another team's, which is told nothing of this claim. */
+    /*
+     * The evicted PVC may belong to another tenant, so the message reveals nothing about this
+     * PVC.
+     */
     dc_cache_give_up(run->view, claim, reason,
                      a->displaces
                          ? "another PVC needs the quota or storage capacity that it uses"
@@ -431,7 +458,7 @@ static void give_up_cache(struct dc_action_run *run)
                      run->out);
 }
 
-/* --- Any action --- */
+/* --- Dispatch --- */
 
 static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
     [DC_ACT_ADD_FINALIZER] = patch_claim,
@@ -477,7 +504,9 @@ static void (*const actions[DC_ACT_COUNT])(struct dc_action_run *run) = {
     [DC_ACT_GIVE_UP_CACHE] = give_up_cache,
 };
 
-/* Of all that decides which requests a step has. */
+/*
+ * Hashes everything that determines an action's requests, to detect a change between its steps.
+ */
 static uint64_t hash_basis(const struct dc_observation *s, const struct dc_action *a)
 {
     const json_t *const objects[] = {s->source, s->hidden, s->volume,
@@ -503,7 +532,10 @@ static void drop_steps(struct dc_action_run *run)
     json_decref(dc_steal(last->reader));
 }
 
-/* Discarding can take several actions, and another controller may have to finish it. */
+/*
+ * Annotates an abandoned attempt before it is discarded, because discarding takes several
+ * actions and another controller may have to finish it. Returns true if it has added a request.
+ */
 static bool record_given_up(struct dc_action_run *run, const struct dc_action *a)
 {
     if (!a->gives_up || run->s->observed.writer.given_up ||

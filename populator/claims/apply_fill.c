@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/apply_fill.c - actions that call an agent or a worker pod: probe, start, cancel; and the Secrets for those calls.
+ * claims/apply_fill.c - the actions that call an agent or a worker pod (probe, start and
+ * cancel), and the reading of Secrets for those calls.
  *
- * A copy from one node to another takes three steps:
+ * A copy between nodes takes three steps:
  *
- *     read the authority -> with a certificate for one reader, the agent on the source's node exports
- *         -> the agent on the claim's node fills, with that certificate
+ *     1. Read the CA, and issue a client certificate for the reader.
+ *     2. Have the agent on the source's node serve the source volume.
+ *     3. Have the agent on the target's node fill the PV, using that certificate.
  *
- * Where pods fill, two pods of ours take the agents' places. The certificate names the fill and its generation, and is good
- * for reading that one volume. The authority's key is in memory for as long as one signature takes. After a crash all of it
- * is asked for again: agents find that they export and fill already.
+ * In worker mode, two pods take the place of the agents. The certificate contains the fill's ID
+ * and generation, and gives access only to that source. The CA's key stays in memory only for
+ * one signature. After a crash all steps are repeated, and the agents recognise the jobs that
+ * are running.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -38,17 +41,21 @@
 #include "runtime/certs/certs.h"
 #include "runtime/storage/destroy.h"
 
-/* Ten million files are 10,000 pages. The agent gives up long before on a server that is silent. */
-#define LIST_MS       3600000u
-#define START_MS      15000u
-#define CHECKSUM_SIZE (sizeof DC_CHECKSUM_IN_FILE + 255) /* as the CRD limits a name */
+/*
+ * The timeout for listing files: ten million files take 10,000 pages. The agent detects an
+ * unresponsive server much sooner.
+ */
+#define LIST_MS  3600000u
+#define START_MS 15000u
+/* The CRD limits the name of a checksum file to 255 bytes. */
+#define CHECKSUM_SIZE (sizeof DC_CHECKSUM_IN_FILE + 255)
 
-/* The agents know it: node/volume_export.h. */
+/* The agents expect this prefix in the name of a reader's certificate. */
 #define READER_PREFIX "decant-copy-"
-/* A try that goes on for longer than a certificate is given another one by the next try. */
+/* The maximum lifetime of a reader's certificate. Each retry gets a new certificate. */
 #define READER_LIFE_S (24u * 3600u)
 
-/* protobuf-c has no const; messages are only packed. */
+/* Casts away const for protobuf-c. This is safe because the message is only serialised. */
 static char *borrow_text(const char *text)
 {
     return (char *)(uintptr_t)text;
@@ -61,8 +68,8 @@ static size_t list_needs(const struct dc_action_run *run, struct dc_need ret[DC_
     const struct dc_observation *s = run->s;
     size_t n = dc_observation_needs(run->view, s, ret);
 
-    if (dc_writer_is_pod(s->observed.hidden.route
-                             .writer)) /* its volumes are kubelet's to attach and mount */
+    /* kubelet attaches and mounts a worker pod's volumes, and reads their Secrets itself. */
+    if (dc_writer_is_pod(s->observed.hidden.route.writer))
         return n;
     n = dc_volume_needs(s->volume, false, ret, n);
     return dc_volume_needs(s->copied, true, ret, n);
@@ -79,7 +86,7 @@ static int take_secret(struct dc_credentials *found, const struct dc_need *need,
                    a->answer == DC_KUBE_NOT_FOUND ? "does not exist" : "may not be read");
 }
 
-/* need NULL: it is the login of a ServiceAccount. */
+/* Records that credentials are missing. `need` is NULL for those of a ServiceAccount. */
 static void note_missing(struct dc_action_run *run, const struct dc_need *need,
                          const struct dc_err *err)
 {
@@ -90,7 +97,7 @@ static void note_missing(struct dc_action_run *run, const struct dc_need *need,
     s->of_login = !need;
     s->tries++;
     s->at_ms = run->view->now_ms;
-    (void)dc_text_set(&s->problem, err->msg); /* else it is reported without */
+    (void)dc_text_set(&s->problem, err->msg);
 }
 
 static void take_secrets(struct dc_action_run *run, const struct dc_need *needs, size_t n)
@@ -158,7 +165,7 @@ static void take_authority(const struct dc_action_run *run, struct dc_rotation *
     dc_secret_wipe(a->body);
 }
 
-/* --- Answers --- */
+/* --- Responses --- */
 
 static void take_cancellation(struct dc_entry *e, const struct dc_err *err)
 {
@@ -170,7 +177,8 @@ static void take_cancellation(struct dc_entry *e, const struct dc_err *err)
         e->fill.lost = 0;
         return;
     }
-    contact.kind = DC_UNAVAILABLE; /* only the agent's word that it has let go will do */
+    /* Retry after any error, because the agent must confirm that it has released the volume. */
+    contact.kind = DC_UNAVAILABLE;
     dc_fill_trouble(e, &contact);
 }
 
@@ -187,10 +195,13 @@ static void take_export_end(struct dc_entry *e, const struct dc_err *err, uint64
     }
     f->export_lost++;
     f->export_ms = now_ms;
-    (void)dc_text_set(&f->export_message, err->msg); /* else it is reported without */
+    (void)dc_text_set(&f->export_message, err->msg);
 }
 
-/* An older agent sees no URL and leaves the link unused, so retry until it is upgraded. */
+/*
+ * Explains why an old agent rejects singleRequest. Such an agent sees no URL, and so has not
+ * used up the one-time link; the fill is retried until the agent is upgraded.
+ */
 static struct dc_err explain_start_error(const struct dc_entry *e, const struct dc_err *err)
 {
     struct dc_err explained = {0};
@@ -210,7 +221,8 @@ void dc_take_agent_answer(struct dc_action_run *run, const struct dc_agent_answe
 
     if (e->last.kind == DC_ACT_PROBE && e->probe.is_of_backup) {
         dc_probe_take_backup(&e->probe, answer, run->view->now_ms);
-        if (e->probe.state != DC_PROBE_OK) /* a person may correct the login or the key */
+        /* Read the Secrets again, in case the user corrects the credentials or the key. */
+        if (e->probe.state != DC_PROBE_OK)
             dc_secrets_forget(&e->secrets);
     } else if (e->last.kind == DC_ACT_PROBE) {
         struct dc_agent_answer explained = *answer;
@@ -226,7 +238,10 @@ void dc_take_agent_answer(struct dc_action_run *run, const struct dc_agent_answe
     } else {
         if (answer->reply)
             dc_fill_on_status(run->claims, e, (const void *)answer->reply);
-        /* An agent of an older version misses the volume; if something else is wrong, it says so again. */
+        /*
+         * Old agents reject a request without a volume, so provide one. If the error had
+         * another cause, the next request reports it again.
+         */
         if (e->last.later && answer->err.kind == DC_BAD_INPUT)
             e->fill.use = DC_USE_WANTS;
         if (answer->reply)
@@ -239,7 +254,7 @@ void dc_take_agent_answer(struct dc_action_run *run, const struct dc_agent_answe
     }
 }
 
-/* A call that cannot be made ends as one that has failed. */
+/* Handles a call that could not be sent as if the agent had returned the error. */
 static void fail_call(struct dc_action_run *run, const struct dc_err *err)
 {
     dc_take_agent_answer(run, &(struct dc_agent_answer){.err = *err});
@@ -247,7 +262,7 @@ static void fail_call(struct dc_action_run *run, const struct dc_err *err)
     dc_plan_again(run);
 }
 
-/* --- Whom to call, and what to say of source and volumes --- */
+/* --- Finding the agent, and describing the source and the volumes --- */
 
 static bool is_for_worker(const struct dc_action_run *run)
 {
@@ -336,7 +351,11 @@ void dc_run_probe(struct dc_action_run *run)
     struct dc_agent_pod pod;
     struct dc_err err = {0};
 
-    /* A claim does not wait for figures. But it gets no volume for names that its Import was refused for. */
+    /*
+     * Reading an image's layers is slow, so a PVC's probe normally skips it. If the Import has
+     * been rejected, read them anyway, so that invalid file names fail before a volume is
+     * provisioned.
+     */
     req.reads_layers = e->import || dc_import_is_refused(run->s->source);
     const bool only_lists =
         dc_import_has_listing(spec) && !(req.reads_layers && dc_import_has_layers(spec));
@@ -370,7 +389,7 @@ void dc_run_probe(struct dc_action_run *run)
         dc_call_agent(run->out, run->claims->agents, &pod, "ProbeSource", &req.base,
                       source.source.files ? LIST_MS : dc_probes_choose_deadline(probes, e));
     }
-    if (run->out->job) /* the deletion of a claim does not wait for it */
+    if (run->out->job) /* Deleting the PVC must not wait for the probe. */
         run->out->job->interruptible = true;
     if (run->out->job && only_lists)
         dc_listing_begin(e, run->view->now_ms);
@@ -378,7 +397,7 @@ void dc_run_probe(struct dc_action_run *run)
 
 /* --- Start --- */
 
-/* The checksum, or where the agent finds it. */
+/* Returns the expected checksum, or a reference to the file that contains it. */
 static char *checksum_of(const struct dc_action_run *run, char ret[CHECKSUM_SIZE])
 {
     const char *file = dc_json_str(dc_observation_source_spec(run->s), "checksumFile");
@@ -390,7 +409,7 @@ static char *checksum_of(const struct dc_action_run *run, char ret[CHECKSUM_SIZE
     return ret;
 }
 
-/* An earlier worker's: as it has reported it, or as an earlier controller has noted it. */
+/* Returns the previous worker pod's checkpoint, from memory or else from the temporary PVC. */
 static char *checkpoint_of(const struct dc_action_run *run)
 {
     const char *reported = run->entry->fill.checkpoint;
@@ -399,7 +418,9 @@ static char *checkpoint_of(const struct dc_action_run *run)
     return (char *)(uintptr_t)(reported ? reported : noted ? noted : "");
 }
 
-/* What StartFill has for a fill and for an export alike. */
+/*
+ * Builds the part of a StartFill request that is the same for writing and for serving a volume.
+ */
 static Decant__V1alpha1__StartFillRequest make_request(const struct dc_action_run *run,
                                                        char claim[DC_CLAIM_TEXT_SIZE])
 {
@@ -412,7 +433,10 @@ static Decant__V1alpha1__StartFillRequest make_request(const struct dc_action_ru
     return req;
 }
 
-/* remote NULL: what is copied, if anything is, is on the same node. */
+/*
+ * Sends StartFill to the writer. `remote` is NULL unless the source is a volume on another
+ * node.
+ */
 static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource *remote,
                       struct dc_err *err)
 {
@@ -459,7 +483,10 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
     req.device_nodes = source.device_nodes;
     req.checksum = checksum_of(run, checksum);
     req.validator = borrow_text(dc_json_text_or_empty(s->used, "validator"));
-    /* A copy reads the whole device, so its sum would include a tail that this fill has not seen. */
+    /*
+     * Skip the checksum if the space after the image is not zeroed: a later copy reads the
+     * whole device, and would get a different sum.
+     */
     req.sums_content =
         s->observed.cache.own && !s->observed.cache.is_spare && !zeroing.tail_is_exempt;
     req.content_sum = borrow_text(dc_observation_content_sum(s));
@@ -469,7 +496,8 @@ static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource 
 
     if (!dc_fill_stream_join(run->claims, run->entry, &pod))
         return dc_fail(err, DC_UNAVAILABLE, 0, "out of memory");
-    run->entry->fill.change = 0; /* the agent may be another one */
+    /* Reset the status sequence number, because this may be a different agent. */
+    run->entry->fill.change = 0;
     run->entry->fill.starting = true;
     run->entry->last.single_request = dc_source_is_single_request(spec);
     dc_call_agent(run->out, run->claims->agents, &pod, "StartFill", &req.base, START_MS);
@@ -563,7 +591,10 @@ static void fail_export(struct dc_action_run *run, struct dc_err *err)
     fail_call(run, err);
 }
 
-/* An earlier controller has ended the lending, so only the fill's agent knows the outcome. */
+/*
+ * Whether an earlier controller has already stopped the job that serves the source. In that
+ * case only the writing agent knows the result of the copy.
+ */
 static bool is_lending_over(const struct dc_agent_answer *answer)
 {
     const Decant__V1alpha1__FillStatus *status = (const void *)answer->reply;
@@ -596,8 +627,8 @@ static void copy_from_elsewhere(struct dc_action_run *run)
     } else if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED && status->error) {
         dc_fill_error_read(status->error, &err);
         fail_export(run, &err);
-        if (!status->error
-                 ->retryable) { /* the export itself is refused, and that is no matter of time */
+        /* The source cannot be served, and retrying will not help. */
+        if (!status->error->retryable) {
             run->entry->fill.retryable = false;
             run->entry->fill.cause = dc_cause_of(&err);
         }

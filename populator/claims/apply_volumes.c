@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/apply_volumes.c - actions that create the hidden claim, what its volume is made or copied from, and the pod that fills it.
+ * claims/apply_volumes.c - the actions that create the temporary PVC, the objects that a clone
+ * reads from, and worker pods.
  *
- * All names are of the claim, or of the hidden claim and its generation: who comes after a crash finds what is there and
- * goes on. Of two objects that belong together, each reconcile creates the one that is missing.
+ * All names are derived from the user's PVC, or from the temporary PVC and its generation, so a
+ * restarted controller finds the objects again. If an action needs two objects, each reconcile
+ * creates one that is missing.
  */
 #include <string.h>
 
@@ -27,9 +29,12 @@
 
 #define MEMBERS_BYTES (DC_CLONE_MEMBERS_MAX * (DC_UID_SIZE + 1))
 
-/* --- The hidden claim --- */
+/* --- The temporary PVC --- */
 
-/* The source itself is not read, so nothing is held to its validator. */
+/*
+ * Makes the temporary PVC use a cached volume or a spare. The original source is not read, so
+ * its validator is cleared.
+ */
 static void take_from_cache(const struct dc_action_run *run, struct dc_hidden_claim_spec *spec)
 {
     const struct dc_observation *s = run->s;
@@ -45,7 +50,10 @@ static void take_from_cache(const struct dc_action_run *run, struct dc_hidden_cl
     spec->node = "";
 }
 
-/* Takes claim. Its volume is provisioned for a proxy PVC unless proxy is NULL. */
+/*
+ * Creates the PVC, taking ownership of `claim`. Unless `proxy` is NULL, its PV is provisioned
+ * through a proxy PVC.
+ */
 static void create_claim(struct dc_action_run *run, json_t *claim,
                          const struct dc_proxy_request *proxy)
 {
@@ -65,7 +73,10 @@ static struct dc_proxy_request describe_proxy(const struct dc_action_run *run)
                                      c->needs_unique_name};
 }
 
-/* In an Immediate class, a volume is provisioned beside its source where that helps and is allowed. */
+/*
+ * Returns the node to request for a clone with Immediate binding: the source's node if that is
+ * needed and allowed, or else "".
+ */
 static const char *choose_clone_node(const struct dc_obs_origin *o, enum dc_strategy strategy)
 {
     return o->outside_class || (o->crosses_zones && strategy == DC_STRATEGY_CSI) ? "" : o->node;
@@ -140,7 +151,10 @@ void dc_run_create_hidden_claim(struct dc_action_run *run)
         create_claim(run, hidden, a->route.supply == DC_SUPPLY_PROXY ? &proxy : NULL);
 }
 
-/* The claim that is copied from comes before the hidden claim, and is looked at while there is none. */
+/*
+ * The action applies to the temporary PVC or to the PVC that a copy reads from, whichever needs
+ * it.
+ */
 void dc_run_patch_binding(struct dc_action_run *run)
 {
     const struct dc_observation *s = run->s;
@@ -158,9 +172,12 @@ void dc_run_patch_binding(struct dc_action_run *run)
         dc_volume_return(volume, claim, run->entry->uid, run->out);
 }
 
-/* --- Our snapshot --- */
+/* --- The temporary snapshot --- */
 
-/* The snapshot is for this claim too, if it waits for one of the same origin and asks as much of it. */
+/*
+ * Adds entry `e` to the users of a new snapshot, if it is waiting for a snapshot of the same
+ * source with the same consistency requirement.
+ */
 static void invite_claim(const struct dc_action_run *run, struct dc_entry *e,
                          struct dc_buf *members, unsigned *n)
 {
@@ -171,14 +188,17 @@ static void invite_claim(const struct dc_action_run *run, struct dc_entry *e,
         (e->snapshot.name[0] && strcmp(e->snapshot.name, own->snapshot.name) != 0))
         return;
     ++*n;
-    (void)dc_buf_adds(members, " "); /* a failure sticks */
+    (void)dc_buf_adds(members, " "); /* The buffer remembers a failed allocation. */
     (void)dc_buf_adds(members, e->uid);
     dc_entry_take_snapshot(e, own->snapshot.name);
     e->snapshot.promised_ms = run->view->now_ms;
     e->snapshot.watched = true;
 }
 
-/* The UIDs of the claims that a new snapshot is for, from malloc; NULL: out of memory. */
+/*
+ * Returns the space-separated UIDs of the PVCs that will share a new snapshot, or NULL if out
+ * of memory. The caller frees the string.
+ */
 static char *gather_members(const struct dc_action_run *run)
 {
     dc_autobuf struct dc_buf members = DC_BUF(MEMBERS_BYTES);
@@ -190,7 +210,10 @@ static char *gather_members(const struct dc_action_run *run)
     return dc_buf_steal(&members);
 }
 
-/* Which of the two objects comes first: see observe/snapshot.h. */
+/*
+ * Creates the VolumeSnapshot or its VolumeSnapshotContent. observe/snapshot.h explains the
+ * order.
+ */
 void dc_run_share_snapshot(struct dc_action_run *run)
 {
     const struct dc_observation *s = run->s;
@@ -202,7 +225,7 @@ void dc_run_share_snapshot(struct dc_action_run *run)
     struct dc_err *err = &run->out->failure;
     json_t *object = NULL;
 
-    if (s->snapshot && s->content) /* one of them is going */
+    if (s->snapshot && s->content) /* Both objects exist, so one of them must be terminating. */
         return;
     if (!first && !is_of_cache && !dc_shared_snapshot_is_named(e->snapshot.name, o->uid))
         dc_entry_take_snapshot(e, dc_shared_snapshot_name(e->uid, o->uid, name));
@@ -232,7 +255,7 @@ void dc_run_share_snapshot(struct dc_action_run *run)
         dc_create(run->out, content ? DC_KUBE_SNAPSHOTCONTENT : DC_KUBE_SNAPSHOT, object);
 }
 
-/* --- The hidden claim that is copied from --- */
+/* --- The PVC that a copy reads from --- */
 
 void dc_run_create_copy_source(struct dc_action_run *run)
 {
@@ -278,7 +301,7 @@ void dc_run_create_second_volume(struct dc_action_run *run)
 
 /* --- Worker pods --- */
 
-/* *ret borrows source_claim. */
+/* Describes the worker pod to create. `*ret` may point into `source_claim`. */
 static void describe_worker(const struct dc_action_run *run,
                             char source_claim[DC_DEVICE_CLONE_NAME_SIZE],
                             struct dc_worker_spec *ret)
@@ -306,16 +329,19 @@ static void describe_worker(const struct dc_action_run *run,
     };
     if (!dc_source_node_pulls(spec))
         return;
-    /* The image that was probed; or what its tag stands for by now, where nobody could probe it. */
+    /* Pull the image by the digest that was probed, or by its tag if there was no probe. */
     dc_reference_runtime_name(dc_json_text_or_empty(spec, "registry.url"),
                               dc_json_text_or_empty(s->used, "validator"), ret->image);
     ret->architecture = dc_json_str(spec, "registry.platform.architecture");
-    /* The labels of an image that nobody could probe show only in the environment of a container. */
+    /*
+     * An image that was not probed must run as a container, because its labels are then visible
+     * only in the container's environment.
+     */
     ret->mounts_image = dc_json_text_or_empty(s->used, "validator")[0] &&
                         dc_worker_mounts_images(run->view, s->template);
 }
 
-/* Where it takes two pods, the plan asks again for the second one. */
+/* Creates one worker pod. If a copy needs two, the plan repeats the action. */
 void dc_run_create_worker(struct dc_action_run *run)
 {
     char source_claim[DC_DEVICE_CLONE_NAME_SIZE];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/bundle_secrets.c - see bundle_secrets.h. */
+/* claims/bundle_secrets.c - copies the agents' Secret to the namespaces of CSI drivers. */
 #include "claims/bundle_secrets.h"
 
 #include <string.h>
@@ -8,7 +8,10 @@
 #include "runtime/process/runtime.h"
 #include "runtime/storage/bundle.h"
 
-/* The roles allow no watch of Secrets in other namespaces, so the copy is read this often. */
+/*
+ * The controller may not watch Secrets in other namespaces, so it polls the copy at this
+ * interval.
+ */
 #define LOOK_MS UINT64_C(60000)
 
 enum { STEP_NONE, STEP_READ, STEP_WRITE };
@@ -28,7 +31,7 @@ static json_t *make_owners(const json_t *driver, const json_t *copy)
     return dc_steal(owners);
 }
 
-/* Serves as a new object, and as a merge patch of the version of the copy that was read. */
+/* Builds the copy of the Secret. The result serves both to create it and as a merge patch. */
 static json_t *make_copy(const json_t *driver, const char *ns, const json_t *original,
                          const json_t *copy)
 {
@@ -61,7 +64,7 @@ static void update_copy(const struct dc_view *view, const json_t *driver, const 
     const char *manager = dc_json_label(copy, DC_LABEL_MANAGED_BY);
 
     if (copy && (!manager || strcmp(manager, DC_CONTROLLER) != 0))
-        return; /* an administrator supplies the certificate */
+        return; /* An administrator supplies the certificate. */
     if (!json_object_get(original, "data")) {
         dc_add_event(out, DC_KUBE_WARNING, "BundleWaits",
                      "Secret %s/" DC_AGENT_SECRET " does not exist, so the agents in namespace "
@@ -83,7 +86,10 @@ static bool is_answered(const struct dc_answer *a)
     return a->answer == DC_KUBE_DONE || a->answer == DC_KUBE_NOT_FOUND;
 }
 
-/* The state is the namespace that was read: the annotation may change before the answers come. */
+/*
+ * `state` holds the namespace that was read, because the annotation may change before the
+ * responses arrive.
+ */
 static void reconcile_bundle(struct dc_view *view, const json_t *driver, void *state,
                              struct dc_outcome *out)
 {
@@ -103,7 +109,7 @@ static void reconcile_bundle(struct dc_view *view, const json_t *driver, void *s
                      ns);
         return;
     }
-    /* A new authority has to reach the copy well before it signs. */
+    /* A new CA certificate must reach the copy well before that CA starts signing. */
     dc_wake_in(out, DC_MIN(LOOK_MS, dc_rotation_settle_s(&view->config->lifetimes) * 1000 / 4));
     if (view->step == STEP_READ && strcmp(read_ns, ns) == 0 &&
         is_answered(&view->answers[ORIGINAL]) && is_answered(&view->answers[COPY])) {

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/context.h - what the reconcilers of the volume populator have in common.
+ * claims/context.h - the state that the reconcilers of the volume populator share.
  *
- *     claims        observe -> plan -> one action: reconcile.c, apply.h
- *     Imports       are probed, and their status says what was found: imports.h
- *     Uploads       their status and their token: uploads.h
- *     Populations   what the owner of a claim is told: population.h
- *     agents        whether they respond, and fills that nobody waits for: agent_checks.h
+ *     PVCs          observe, plan, and apply one action (reconcile.c)
+ *     Imports       probe the source, and report the result (imports.h)
+ *     Uploads       publish the URL and the token (uploads.h)
+ *     Populations   report progress to the user (population.h)
+ *     agents        check their health, and cancel orphaned fills (agent_checks.h)
  *
- * Claims go first. The others are told by them what to write, so that no claim waits for a status.
+ * The PVC reconciler hands status updates to the other reconcilers, so that no PVC waits for
+ * them.
  */
 #pragma once
 #include <sys/queue.h>
@@ -20,15 +21,18 @@
 #include "observe/observation.h"
 #include "runtime/containers/key_list.h"
 
-/* Sources that are being probed, and those that wait for their turn. */
+/* The probes that are running, and those that are queued. */
 struct dc_probes {
     unsigned max;
     TAILQ_HEAD(, dc_entry) running, waiting;
 };
 
-/* See claims/witnesses.h. */
+/* The state of the handover queries to the agents. See claims/witnesses.h. */
 struct dc_witnesses {
-    /* A key -> {"number", "asked", "handover"}, or true if it is trusted. */
+    /*
+     * Maps each handover key to {"number", "asked", "handover"}, or to true if no query is
+     * needed.
+     */
     json_t *keys;
     uint64_t last_number;
     struct dc_loop_timer batch_timer;
@@ -43,37 +47,38 @@ struct dc_witnesses {
 
 struct dc_claims {
     struct dc_work *work;
-    const struct dc_reconciler *reconciler; /* of the claims themselves */
+    const struct dc_reconciler *reconciler; /* The reconciler of the users' PVCs. */
     const struct dc_claims_settings *settings;
     struct dc_claims_metrics *metrics;
     struct dc_agents *agents;
     struct dc_logins logins;
     struct dc_observer observer;
     struct dc_witnesses witnesses;
-    bool placed; /* the observer has counted where the volumes are */
+    bool placed; /* dc_placements_load() has counted the volumes on each node. */
 
-    struct dc_fill_stream *fill_streams;    /* one for each agent that fills */
-    struct dc_probes probes, import_probes; /* for claims; for Imports alone */
-    char probed_from[256];                  /* the node from which an Import was last probed */
-    struct dc_key_list sharers;             /* claims that may have a worker pod in common */
+    struct dc_fill_stream *fill_streams; /* One stream for each agent that is running fills. */
+    /* The probes for PVCs, and those for the status of Imports. */
+    struct dc_probes probes, import_probes;
+    char probed_from[256];      /* The node that last probed an Import. */
+    struct dc_key_list sharers; /* The PVCs that may share a worker pod. */
 
     struct dc_burst beginnings, deletions;
     struct dc_backlog backlog;
     struct dc_loop_timer backlog_timer, release_timer;
 
     struct {
-        unsigned writes;                     /* under way */
-        TAILQ_HEAD(, dc_population) waiting; /* for one of those to end */
-        uint64_t turn_ms;                    /* when the next turn begins */
+        unsigned writes;                     /* The number of writes in flight. */
+        TAILQ_HEAD(, dc_population) waiting; /* Populations that are queued for a write. */
+        uint64_t turn_ms;                    /* The time of the next rate-limited update. */
     } populations;
     struct {
-        uint64_t turn_ms; /* when to report the next deleted claim */
-        uint64_t begun_ms,
-            gone_ms; /* when the first and the last of several claims were deleted */
+        uint64_t turn_ms; /* When the next deleted PVC may be reported. */
+        /* When the first and the last PVC of a burst were deleted. */
+        uint64_t begun_ms, gone_ms;
     } uploads;
 };
 
-/* NULL: the claim with this UID has no entry. */
+/* Returns the entry of the PVC with this UID, or NULL. */
 static inline struct dc_entry *dc_find_claim(const struct dc_claims *c, const char *uid)
 {
     return dc_work_state(c->work, c->reconciler, uid);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/controller.c - the options of the volume populator, what it watches, and its reconcilers: see context.h. */
+/* claims/controller.c - the options, watches and reconcilers of the volume populator. */
 #include "claims/controller.h"
 
 #include "base/num.h"
@@ -146,10 +146,11 @@ static const struct dc_watch watches[] = {
     {DC_KUBE_NAMESPACE, .incidental = true},
     {DC_KUBE_RESOURCEQUOTA, .incidental = true},
     {DC_KUBE_LIMITRANGE, .incidental = true},
-    /* For Clones. */
+    /* The remaining kinds are needed for Clones. */
     {.kind = DC_KUBE_CLONE},
     {.kind = DC_KUBE_SNAPSHOTCLASS},
-    {DC_KUBE_STORAGEPROFILE, .incidental = true}, /* roles of 0.1.0 may not list them */
+    /* The RBAC roles of version 0.1.0 do not allow listing StorageProfiles. */
+    {DC_KUBE_STORAGEPROFILE, .incidental = true},
     {.kind = DC_KUBE_REFERENCEGRANT},
     {.kind = DC_KUBE_DATAVOLUME},
     {.kind = DC_KUBE_VOLUMEEXPORT, .incidental = true},

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/device_snapshots.c - see device_snapshots.h. */
+/* claims/device_snapshots.c - deletes the temporary snapshot of a block device. */
 #include "claims/device_snapshots.h"
 
 #include <string.h>

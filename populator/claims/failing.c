@@ -22,7 +22,10 @@ void dc_failing_update(struct dc_failing *f, const struct dc_report *report,
         return;
     }
     f->waits_for_user = false;
-    /* Repeating the work of an earlier attempt is no failure, but it does not reset the clock. */
+    /*
+     * Repeating the work of an earlier attempt is not a failure, but only new progress resets
+     * the timer.
+     */
     if (report->phase > f->furthest || stored > f->most_stored)
         f->since_ms = 0;
     if (report->phase > f->furthest || progress > f->progress)

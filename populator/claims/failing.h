@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/failing.h - tells a PVC that keeps failing from one that progresses or waits for a user.
+ * claims/failing.h - detects PVCs that keep failing, as opposed to progressing or waiting for a
+ * user.
  *
  * Decant retries without limit, so the phase does not show the difference.
  */
@@ -8,7 +9,7 @@
 #include "observe/entry.h"
 #include "runtime/activity.h"
 
-/* Zero-initialise. */
+/* The failure state of one PVC. Initialise it with zeros. */
 struct dc_failing {
     int64_t since_ms; /* Wall time of the first failure after the last progress, or 0. */
     bool is_current;  /* The latest report is a failure, or the attempt that follows one. */

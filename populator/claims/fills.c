@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/fills.c - follows the fills of each agent, and keeps what it reports in the claims' entries.
+ * claims/fills.c - watches the fills of each agent, and stores their status in the PVCs'
+ * entries.
  *
- * A stream that breaks is no failure of the fill: StartFill finds it again. Only a fill that the
- * agent does not know any more (it was restarted) counts as a failed attempt.
+ * A broken stream does not fail a fill, because StartFill finds the fill again. The attempt
+ * counts as failed only if the agent has restarted and no longer knows the fill.
  */
 #include "claims/fills.h"
 
@@ -16,9 +17,9 @@
 #include "base/time/clock.h"
 #include "rpc/fill_error.h"
 
-/* --- What an agent reports --- */
+/* --- Status reports --- */
 
-/* Over how long the rate is taken. */
+/* The interval over which the transfer rate is measured. */
 #define RATE_MS 2000u
 
 static void measure_rate(struct dc_fill_findings *f, uint64_t now_ms)
@@ -35,15 +36,14 @@ static void measure_rate(struct dc_fill_findings *f, uint64_t now_ms)
     }
 }
 
-/* Nothing is written until it is told again. */
 static void reset_rate(struct dc_fill_findings *f)
 {
     f->rate = f->rate_ms = 0;
 }
 
 /*
- * What has happened since the last report. The first one of a fill says what an earlier controller
- * has seen already.
+ * Adds the progress since the last report to the metrics. A fill's first report is skipped,
+ * because an earlier controller may have counted it.
  */
 static void count_progress(struct dc_claims *c, const struct dc_fill_findings *f,
                            const Decant__V1alpha1__FillStatus *status)
@@ -68,7 +68,7 @@ static void take_failure(struct dc_fill_findings *f, const Decant__V1alpha1__Fil
         dc_fill_error_read(error, &err);
     f->cause = dc_cause_of(&err);
     (void)snprintf(f->reason, sizeof f->reason, "%s", reason);
-    (void)dc_text_set(&f->message, message); /* else it is told without */
+    (void)dc_text_set(&f->message, message);
     (void)dc_text_set(&f->refused_by, error ? error->refused_by : "");
     f->retryable = error && error->retryable;
     f->volume_missing = error && error->volume_missing;
@@ -106,7 +106,7 @@ static void take_success(struct dc_claims *c, struct dc_entry *e,
     if (!dc_text_set(&f->digest, status->digest) || !dc_text_set(&f->labels, status->labels) ||
         !dc_text_set(&f->content_sum, status->content_sum) ||
         !dc_text_set(&f->message, status->content ? status->content->left_out : "")) {
-        dc_fill_trouble(e, &again); /* the agent is asked once more */
+        dc_fill_trouble(e, &again); /* This makes the plan ask the agent again. */
         return;
     }
     if (f->state != DC_FILL_SUCCEEDED)
@@ -121,8 +121,8 @@ void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
     struct dc_fill_findings *f = &e->fill;
 
     if (status->generation != f->generation || strcmp(status->fill_id, f->hidden_uid) != 0)
-        return;         /* of an attempt that is over */
-    f->unheard = false; /* the agent knows it by now, whatever its stream began with */
+        return;         /* The report belongs to an earlier attempt. */
+    f->unheard = false; /* The agent knows the fill, even if its initial list lacked it. */
     if (f->state == DC_FILL_CANCELLED || status->change < f->change)
         return;
     f->change = status->change;
@@ -138,7 +138,7 @@ void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
     f->verified_bytes = status->verified_bytes;
     take_upload(f, status->upload);
     (void)dc_text_set(&f->download_waits, status->download_waits);
-    f->waits_for = (enum dc_fill_wait)status->waits_for; /* numbered alike */
+    f->waits_for = (enum dc_fill_wait)status->waits_for; /* Both enums have the same values. */
     dc_fill_take_checkpoint(f, status->checkpoint);
     measure_rate(f, dc_clock_ms());
     if (f->download_waits) /* No report may follow for a long time. */
@@ -186,7 +186,7 @@ void dc_fill_trouble(struct dc_entry *e, const struct dc_err *err)
     (void)snprintf(f->reason, sizeof f->reason, "%s", dc_err_reason(err->kind));
 }
 
-/* The agent does not know it any more. */
+/* Marks a running fill as failed, because its agent has restarted and forgotten it. */
 static void note_restart(struct dc_claims *c, struct dc_entry *e)
 {
     struct dc_fill_findings *f = &e->fill;
@@ -206,21 +206,21 @@ static void note_restart(struct dc_claims *c, struct dc_entry *e)
 
 /* --- Streams --- */
 
-/* An older agent is asked so often, and has so long to answer. */
+/* The polling interval and the timeout for agents that lack WatchFills. */
 #define POLL_MS  500u
 #define REPLY_MS 10000u
-/* How long a call stays that tells of nobody's fill. */
+/* How long a stream without subscribers stays open. */
 #define IDLE_MS 30000u
 
 struct dc_fill_stream {
     struct dc_claims *claims;
-    char address[64], worker[DC_UID_SIZE]; /* worker "": an agent */
+    char address[64], worker[DC_UID_SIZE]; /* `worker` is "" for a node agent. */
     int port;
-    struct dc_agent_call *call; /* NULL: none just now */
-    bool polls;                 /* the agent is of an older version */
-    bool listed;                /* ... and has answered */
-    struct dc_loop_timer timer; /* to ask again, or to end */
-    struct dc_entry *first;     /* whose fills it tells of */
+    struct dc_agent_call *call; /* The running call, or NULL. */
+    bool polls;                 /* The agent lacks WatchFills, and is polled. */
+    bool listed;                /* The current poll has received a response. */
+    struct dc_loop_timer timer; /* Starts the next poll, or closes an idle stream. */
+    struct dc_entry *first;     /* The list of subscribed entries. */
     struct dc_fill_stream *next;
 };
 
@@ -266,7 +266,7 @@ void dc_fill_stream_leave(struct dc_entry *e)
         dc_loop_timer_arm(get_loop(s), &s->timer, IDLE_MS);
 }
 
-/* Its agent does not know it any more. */
+/* Handles a fill that its agent no longer knows. */
 static void forget_fill(struct dc_claims *c, struct dc_entry *e)
 {
     dc_fill_stream_leave(e);
@@ -280,7 +280,10 @@ static struct dc_entry *find_entry(const struct dc_fill_stream *s, const char *f
         dc_find_claim(s->claims, dc_json_label(dc_view_by_uid(&view, DC_KUBE_PVC, fill_id),
                                                DC_LABEL_CLAIM_UID));
 
-    /* Another agent may export something to the same fill, and reports that. */
+    /*
+     * Check the stream too: the agent that serves the source of a copy reports the same fill
+     * ID.
+     */
     return e && e->fill.stream == s && strcmp(e->fill.hidden_uid, fill_id) == 0 ? e : NULL;
 }
 
@@ -290,7 +293,7 @@ static void take_statuses(const struct dc_fill_stream *s,
     for (size_t i = 0; i < n; i++) {
         struct dc_entry *e = find_entry(s, fills[i]->fill_id);
 
-        /* A list may be older than the answer to StartFill. */
+        /* Ignore a polled list that may be older than the response to StartFill. */
         if (!e || (s->polls && !e->fill.unheard))
             continue;
         e->fill.unheard = false;
@@ -301,8 +304,8 @@ static void take_statuses(const struct dc_fill_stream *s,
 }
 
 /*
- * All has been told: what the agent has not named is unknown to it. But a fill that is not yet known to run
- * here is being started, and the agent may have told of the others before it heard of that one.
+ * After a complete list, fails the running fills that the agent did not mention. Fills that are
+ * still starting are skipped, because the list may be older than their StartFill.
  */
 static void check_unheard(const struct dc_fill_stream *s)
 {
@@ -340,7 +343,7 @@ static void on_list(void *arg, const ProtobufCMessage *msg)
     check_unheard(s);
 }
 
-/* --- The call --- */
+/* --- The gRPC call --- */
 
 static void trouble_all(struct dc_fill_stream *s, const struct dc_err *err)
 {
@@ -372,7 +375,7 @@ static void on_done(void *arg, const struct dc_err *err)
         return;
     }
     trouble_all(s, err);
-    stream_free(s); /* the next fill finds out again what the agent can do */
+    stream_free(s); /* The next fill tries WatchFills again. */
 }
 
 static int start_call(struct dc_fill_stream *s, struct dc_err *err)
@@ -400,7 +403,7 @@ static void open_stream(struct dc_fill_stream *s)
 
     if (start_call(s, &err) == 0)
         return;
-    err.kind = DC_UNAVAILABLE; /* to be tried again, whatever it was */
+    err.kind = DC_UNAVAILABLE; /* Treat every error as temporary. */
     trouble_all(s, &err);
     stream_free(s);
 }
@@ -466,7 +469,7 @@ bool dc_fill_stream_join(struct dc_claims *c, struct dc_entry *e,
     if (!s)
         return false;
     dc_fill_stream_leave(e);
-    if (!s->first) /* it was waiting to end */
+    if (!s->first) /* Cancel the idle timeout. */
         dc_loop_timer_disarm(get_loop(s), &s->timer);
     add_entry(s, e);
     return true;

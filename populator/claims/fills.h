@@ -1,32 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/fills.h - what each agent reports of its fills: one call for all of them.
+ * claims/fills.h - receives the status of fills, over one WatchFills stream for each agent.
  *
- *     a fill is about to start there -> WatchFills, if there is none -> dc_fill_on_status() for each such fill
- *     the call ends -> each of them is in trouble, and StartFill finds it again
+ * The stream is opened when the first fill starts on an agent, and each update goes to
+ * dc_fill_on_status(). If the stream breaks, the state of its fills becomes unknown, and the
+ * plan repeats StartFill to find them again.
  *
- * An agent of an older version has no WatchFills and is asked for ListFills again and again: that, too, is
- * one call, so that others always get through.
+ * Old agents lack WatchFills, and are polled with ListFills. That also takes only one call at a
+ * time, so other calls are not blocked.
  */
 #pragma once
 #include "claims/context.h"
 
-/* From now on e->fill is about this fill. */
+/* Makes `e->fill` track the fill with this temporary PVC and generation. */
 void dc_fill_begin(struct dc_entry *e, const char *hidden_uid, int64_t generation);
-/* Keep e->fill up to date from the agent that pod names, from before StartFill on. False: out of memory. */
+/*
+ * Subscribes `e->fill` to the agent's status updates. Call it before StartFill. Returns false
+ * if out of memory.
+ */
 bool dc_fill_stream_join(struct dc_claims *c, struct dc_entry *e,
                          const struct dc_agent_pod *pod);
-/* After a reconcile: start the call of e's stream, if it has none. */
+/*
+ * Starts the gRPC call of the entry's stream, unless it is running. Call it after a reconcile.
+ */
 void dc_fill_stream_open(struct dc_entry *e);
-/* Nothing more of this fill. The call stays a while for the next one. */
+/* Unsubscribes the entry. The stream stays open for a while, for the agent's next fill. */
 void dc_fill_stream_leave(struct dc_entry *e);
-/* All entries have left. */
+/* Frees all streams. Every entry must have been unsubscribed. */
 void dc_fill_streams_free(struct dc_claims *c);
 
-/* The fill of e as its agent reports it. */
+/* Updates `e->fill` from an agent's status report. */
 void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
                        const Decant__V1alpha1__FillStatus *status);
-/* StartFill was answered, or could not be called. */
+/* Handles the result of StartFill, or the failure to send it. */
 void dc_fill_started(struct dc_entry *e, const struct dc_err *err);
-/* Contact was lost, or the agent refused. */
+/* Records that the agent could not be reached, or rejected a request. */
 void dc_fill_trouble(struct dc_entry *e, const struct dc_err *err);

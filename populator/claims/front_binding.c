@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/front_binding.c - see front_binding.h. */
+/* claims/front_binding.c - binds a recreated PVC of a front StorageClass to its retained PV. */
 #include "claims/front_binding.h"
 
 #include <string.h>

@@ -14,7 +14,10 @@
 #include "runtime/storage/drivers.h"
 #include "runtime/storage/storage_class.h"
 
-/* A CSI driver is often installed after its classes: a name that looks like one is awaited. */
+/*
+ * A CSI driver is often installed after its StorageClasses, so a provisioner with "csi" in its
+ * name gets no front class.
+ */
 static bool needs_front(struct dc_view *view, const json_t *class)
 {
     const char *provisioner = dc_json_text_or_empty(class, "provisioner");
@@ -24,7 +27,10 @@ static bool needs_front(struct dc_view *view, const json_t *class)
                                           dc_driver_is_installed(view, provisioner));
 }
 
-/* The scheduler knows nothing of marked static volumes, so the pod has to follow its volume. */
+/*
+ * Builds the front class. For static PVs it uses Immediate binding, because the scheduler does
+ * not know which PVs are labelled as fillable.
+ */
 static json_t *make_front(const json_t *class, const char *name)
 {
     return json_pack(

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/front_classes.h - keeps a front class for each storage class without CSI. */
+/*
+ * claims/front_classes.h - maintains a front class for each StorageClass without a CSI driver.
+ * A front class has no provisioner, so its PVCs wait for Decant.
+ */
 #pragma once
 #include "runtime/frame/reconciler.h"
 

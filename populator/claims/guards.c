@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/guards.c - see guards.h. */
+/*
+ * claims/guards.c - creates and deletes the idle pods that keep autoscalers from removing busy
+ * nodes.
+ */
 #include "claims/guards.h"
 
 #include <string.h>
@@ -11,53 +14,62 @@
 
 #define PREFIX      "guard-"
 #define ZONE_PREFIX PREFIX "zone-"
-/* Also how long a new controller has to learn of the fills that run. */
+/*
+ * The interval between checks. It also gives a new controller time to find the running fills.
+ */
 #define LOOK_MS 10000u
-/* Guards that are created or deleted at once, so that the requests of claims keep their turn. */
+/*
+ * The most guard pods to create or delete at once, so that requests for PVCs are not delayed.
+ */
 #define BATCH 16
 
 struct guards {
-    uint64_t look_ms; /* when the next look is due; 0: there are neither fills nor guards */
+    uint64_t look_ms; /* When the next check is due, or 0 if no PVC may need a guard. */
 };
 
 /* --- The pod --- */
 
 static json_t *make_container(const json_t *worker)
 {
-    return json_pack(
-        "{ss ss* ss* s[ss] s{s{ss ss} s{ss ss}} s{sb sb s{s[s]}}}", "name", "guard", /* */
-        "image", dc_json_str(worker, "image"),                                       /* */
-        "imagePullPolicy", dc_json_str(worker, "imagePullPolicy"),                   /* */
-        "command", DC_WITNESS, "wait",                                               /* */
-        "resources", "requests", "cpu", "0", "memory", "0", /* fits on a full node */
-        "limits", "cpu", "100m", "memory", "32Mi",          /* */
-        "securityContext", "allowPrivilegeEscalation", 0, "readOnlyRootFilesystem", 1,
-        "capabilities", "drop", "ALL");
+    /*  */
+    return json_pack("{ss ss* ss* s[ss] s{s{ss ss} s{ss ss}} s{sb sb s{s[s]}}}", "name",
+                     "guard", "image", dc_json_str(worker, "image"),            /*  */
+                     "imagePullPolicy", dc_json_str(worker, "imagePullPolicy"), /*  */
+                     "command", DC_WITNESS, "wait",                             /*  */
+                     "resources", "requests", "cpu", "0", "memory",
+                     "0",                                       /* Fits on a full node. */
+                     "limits", "cpu", "100m", "memory", "32Mi", /*  */
+                     "securityContext", "allowPrivilegeEscalation", 0, "readOnlyRootFilesystem",
+                     1, "capabilities", "drop", "ALL");
 }
 
 static json_t *make_spec(const json_t *worker, const char *node)
 {
     return json_pack("{ss s[o] sO* ss* s[{ss}] sb sb si s{sb si s{ss}}}", "nodeName",
-                     node,                                                            /* */
-                     "containers", make_container(dc_find_worker_container(worker)),  /* */
-                     "imagePullSecrets", dc_json_at(worker, "imagePullSecrets"),      /* */
-                     "serviceAccountName", dc_json_str(worker, "serviceAccountName"), /* */
-                     "tolerations", "operator", "Exists", /* as agents do */
-                     "automountServiceAccountToken", 0, "enableServiceLinks", 0, /* */
-                     "terminationGracePeriodSeconds", 0,                         /* */
+                     node,                                                            /*  */
+                     "containers", make_container(dc_find_worker_container(worker)),  /*  */
+                     "imagePullSecrets", dc_json_at(worker, "imagePullSecrets"),      /*  */
+                     "serviceAccountName", dc_json_str(worker, "serviceAccountName"), /*  */
+                     "tolerations", "operator", "Exists", /* Tolerate every taint. */
+                     "automountServiceAccountToken", 0, "enableServiceLinks", 0, /*  */
+                     "terminationGracePeriodSeconds", 0,                         /*  */
                      "securityContext", "runAsNonRoot", 1, "runAsUser", DC_WORKER_UID,
                      "seccompProfile", "type", "RuntimeDefault");
 }
 
-/* The namespace is its controller: without --force, kubectl drain refuses pods that have none. */
+/*
+ * Builds a guard pod. The Namespace is set as its controller, because `kubectl drain` refuses
+ * pods without one unless --force is given.
+ */
 static json_t *make_guard(const json_t *template, const json_t *home, const json_t *node)
 {
+    /*  */
     dc_autojson json_t *metadata = json_pack(
-        "{ss+ ss s{ss ss} s{ss ss} s[{ss ss ss ss sb}]}",                               /* */
-        "name", PREFIX, dc_uid(node), "namespace", dc_name(home),                       /* */
-        "labels", "app.kubernetes.io/name", "decant-guard", DC_LABEL_NO_BACKUP, "true", /* */
+        "{ss+ ss s{ss ss} s{ss ss} s[{ss ss ss ss sb}]}", "name", PREFIX, dc_uid(node),
+        "namespace", dc_name(home),                                                     /*  */
+        "labels", "app.kubernetes.io/name", "decant-guard", DC_LABEL_NO_BACKUP, "true", /*  */
         "annotations", "cluster-autoscaler.kubernetes.io/safe-to-evict", "false",
-        "karpenter.sh/do-not-disrupt", "true", /* */
+        "karpenter.sh/do-not-disrupt", "true", /*  */
         "ownerReferences", "apiVersion", "v1", "kind", "Namespace", "name", dc_name(home),
         "uid", dc_uid(home), "controller", 1);
 
@@ -70,7 +82,7 @@ static json_t *make_guard(const json_t *template, const json_t *home, const json
                      "spec", make_spec(dc_json_at(template, "template.spec"), dc_name(node)));
 }
 
-/* It is scheduled like a worker pod of the volume. */
+/* Builds a guard pod that is scheduled like a worker pod for this PV. */
 static json_t *make_zone_guard(const json_t *template, const json_t *home, const json_t *volume)
 {
     dc_autojson json_t *pod = make_guard(template, home, volume);
@@ -90,9 +102,9 @@ static json_t *make_zone_guard(const json_t *template, const json_t *home, const
     return dc_steal(pod);
 }
 
-/* --- Which nodes need one --- */
+/* --- Finding the nodes that need a guard pod --- */
 
-/* Not an upload that nobody has begun: that could keep its node for good. */
+/* An upload that has not started does not count, because it could hold its node forever. */
 static bool is_writing(const struct dc_entry *e)
 {
     return e->fill.state == DC_FILL_RUNNING && e->fill.use == DC_USE_WRITES &&
@@ -121,7 +133,10 @@ static void add_places(const struct dc_claims *c, struct dc_view *view,
     const json_t *hidden = dc_view_by_uid(view, DC_KUBE_PVC, e->fill_id);
     const json_t *volume =
         dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(hidden, "spec.volumeName"));
-    /* By the age of the temporary PVC, so that a new controller keeps the guards. */
+    /*
+     * Use the age of the temporary PVC, so that the guard pods survive a restart of the
+     * controller.
+     */
     const int64_t age_s =
         view->wall_ms / 1000 - dc_time_s(hidden, "metadata.creationTimestamp");
 
@@ -139,8 +154,8 @@ static void add_places(const struct dc_claims *c, struct dc_view *view,
 }
 
 /*
- * Adds what needs a guard: node name -> null, and PV UID -> PV name. Returns false if nothing is
- * going to need one.
+ * Adds the nodes (name: null) and PVs (UID: name) that need a guard pod to `places`. Returns
+ * false if no PVC needs one now or may need one soon.
  */
 static bool find_places(const struct dc_claims *c, struct dc_view *view, json_t *places)
 {
@@ -178,7 +193,7 @@ static void create_guards(struct dc_view *view, json_t *places, struct dc_outcom
 
         if (volume && out->n_requests < BATCH)
             dc_create(out, DC_KUBE_POD, make_zone_guard(template, home, volume));
-        /* A drain that has evicted the guard must not find another. */
+        /* Do not recreate the guard pod on a node that is being drained. */
         if (node && !dc_json_bool(node, "spec.unschedulable") && out->n_requests < BATCH)
             dc_create(out, DC_KUBE_POD, make_guard(template, home, node));
     }
@@ -223,7 +238,7 @@ static void reconcile_guards(struct dc_view *view, const json_t *object, void *s
     dc_wake_in(out, any ? LOOK_MS : 0);
 }
 
-/* A wait for a person, or a step that keeps failing, must not keep a node for good. */
+/* A PVC that waits for a user, or keeps failing, must not hold a node forever. */
 void dc_guards_note_plan(struct dc_entry *e, const struct dc_observed *o,
                          const struct dc_action *a)
 {

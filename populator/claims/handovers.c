@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/handovers.c - records handovers, and tells the plan what the records say about a volume. */
+/*
+ * claims/handovers.c - records handovers, and tells the plan what the records say about a
+ * volume.
+ */
 #include "claims/handovers.h"
 
 #include <stdio.h>
@@ -14,7 +17,10 @@
 #define KEY_SIZE (2 * (size_t)DC_UID_SIZE)
 #define CALL_MS  5000u
 #define TRIES    3u
-/* Beside the agent that has written the volume, only the first few record, to save connections. */
+/*
+ * To limit connections, only this many agents record handovers, apart from the one that wrote
+ * the volume.
+ */
 #define RECORDERS ((size_t)8)
 
 /* Returns the PVC that holds the PV until the rebind: the temporary PVC, or the spare's PVC. */
@@ -25,7 +31,7 @@ static const json_t *find_holder(struct dc_view *view, const struct dc_observati
     return spare ? dc_view_by_uid(view, DC_KUBE_PVC, spare) : s->hidden;
 }
 
-/* The PVC of the spare that is taken or being populated, or NULL. */
+/* Returns the PVC of the spare that is being taken or populated, or NULL. */
 static const json_t *find_spare(struct dc_view *view, const struct dc_observation *s)
 {
     if (s->observed.hidden.route.supply == DC_SUPPLY_SPARE)
@@ -108,7 +114,10 @@ void dc_note_new_attempt(struct dc_action_run *run, const json_t *hidden)
 
 /* --- Recording --- */
 
-/* Returns the number of agents. The one that has written the volume comes first. */
+/*
+ * Chooses the agents that record a handover, starting with the one that wrote the volume.
+ * Returns their number.
+ */
 static size_t choose_recorders(const struct dc_action_run *run,
                                struct dc_agent_pod ret[TRIES + 1])
 {
@@ -126,7 +135,7 @@ static size_t choose_recorders(const struct dc_action_run *run,
     return n;
 }
 
-/* protobuf-c has no const, and the message is only packed. */
+/* Casts away const for protobuf-c. This is safe because the message is only serialised. */
 static char *borrow_text(const char *text)
 {
     return (char *)(uintptr_t)text;
@@ -175,7 +184,7 @@ void dc_finish_handover(struct dc_action_run *run)
 {
     char key[KEY_SIZE];
 
-    /* The other keys are forgotten when their PVC goes. */
+    /* All other keys are PVC UIDs, and are dropped when that PVC is deleted. */
     if (run->s->observed.hidden.route.supply == DC_SUPPLY_STATIC)
         dc_forget_key(run->claims, format_key(run->view, run->s, key));
 }

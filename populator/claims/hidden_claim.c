@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/hidden_claim.c - builds the hidden claim, its VolumeAttachment, and the patches of claims and volumes. */
+/*
+ * claims/hidden_claim.c - builds the temporary PVC, its VolumeAttachment, and patches for PVCs
+ * and PVs.
+ */
 #include "claims/hidden_claim.h"
 
 #include <inttypes.h>
@@ -22,7 +25,7 @@
 #include "runtime/names.h"
 #include "runtime/storage/private_storage.h"
 
-/* A copy of what `from` has there; nothing when it has nothing. */
+/* Copies the member `key`, if `from` has it. Returns false if out of memory. */
 static bool copy_member(json_t *to, const json_t *from, const char *key)
 {
     const json_t *value = json_object_get(from, key);
@@ -88,7 +91,7 @@ static json_t *make_labels(const struct dc_hidden_claim_spec *spec)
     return dc_steal(l);
 }
 
-/* With a node the first fill's record is complete from the start, and no write follows. */
+/* If the node is known, record the first fill at creation, which saves a write. */
 static bool node_notes(json_t *notes, const char *node, const char *from)
 {
     if (!node[0])
@@ -100,7 +103,10 @@ static bool node_notes(json_t *notes, const char *node, const char *from)
            dc_json_put(notes, DC_NOTE_GENERATION, json_string("1"));
 }
 
-/* With Immediate binding, the volume may still have to be beside its source, or away from a node. */
+/*
+ * Even with Immediate binding, a node may be selected: to be near the source, or to avoid a
+ * node that has failed.
+ */
 static bool annotate_immediate(json_t *notes, const struct dc_hidden_claim_spec *spec)
 {
     const struct dc_hidden_claim_clone *c = spec->clone;
@@ -128,7 +134,7 @@ static bool volume_notes(json_t *notes, const struct dc_hidden_claim_spec *spec)
     return !spec->provisioner || dc_new_volume_announce(notes, spec->provisioner);
 }
 
-/* The marker is the spare's own. */
+/* Records the spare's PV, and copies its completion marker. */
 static bool spare_notes(json_t *notes, const json_t *volume)
 {
     return !volume || (dc_json_put(notes, DC_NOTE_SPARE_VOLUME, json_string(dc_name(volume))) &&
@@ -174,8 +180,8 @@ static json_t *make_metadata(const struct dc_hidden_claim_spec *spec)
 }
 
 /*
- * What is only read has to be written once. Beside ReadOnlyMany no other mode would do: attachers
- * refuse the two together.
+ * A read-only volume must be written once, so it is provisioned as ReadWriteOnce. It cannot
+ * also be ReadOnlyMany, because attachers reject that combination.
  */
 static json_t *choose_access_modes(const json_t *claim,
                                    const struct dc_hidden_claim_clone *clone)
@@ -232,13 +238,13 @@ int dc_hidden_claim_make(const struct dc_hidden_claim_spec *spec, json_t **ret,
     return 0;
 }
 
-/* The hidden claim has annotations from the start, so "add" of one never lacks its parent. */
+/* Adds an annotation. The object must already have `metadata.annotations`. */
 static void set_annotation(struct dc_kube_patch *patch, const char *key, json_t *value)
 {
     dc_kube_patch_add(patch, value, "metadata", "annotations", key);
 }
 
-/* The attempt is still the one that was planned on: nobody has recorded another one since. */
+/* Makes the patch fail if the temporary PVC was replaced, or has another generation by now. */
 static void test_attempt(struct dc_kube_patch *patch, const json_t *hidden)
 {
     const char *generation = dc_json_annotation(hidden, DC_NOTE_GENERATION);
@@ -303,7 +309,10 @@ int dc_hidden_claim_record_checkpoint(const json_t *hidden, const char *text, js
     return dc_kube_patch_take(&patch, ret, err);
 }
 
-/* Those that the probe has found stay. */
+/*
+ * Adds the image's labels to the "source" annotation, unless the probe has already provided
+ * them.
+ */
 static void note_labels(struct dc_kube_patch *patch, const json_t *hidden, json_t *labels)
 {
     const char *text = dc_json_annotation(hidden, DC_NOTE_SOURCE);
@@ -320,7 +329,7 @@ int dc_hidden_claim_record_done(const json_t *hidden, const struct dc_fill_resul
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
     test_attempt(&patch, hidden);
-    /* The mark must say something also where no checksum was asked for. */
+    /* The completion marker must not be empty, even if no checksum was requested. */
     set_annotation(&patch, DC_NOTE_POPULATED,
                    json_string(result->digest[0] ? result->digest : "none asked"));
     if (result->content_sum[0])
@@ -372,8 +381,9 @@ int dc_claim_mark(const json_t *claim, json_t **ret, struct dc_err *err)
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
 
     /*
-     * Not a test of the version: the cluster writes the claim at this very moment. A former leader's
-     * request that comes late may so mark a claim that is done; it is taken off again.
+     * Do not test the resourceVersion, because Kubernetes is updating the PVC at the same time.
+     * A late request from a former leader may thus add the finalizer to a finished PVC; the
+     * plan removes it again.
      */
     (void)dc_kube_patch_finalizer_add(&patch, claim, DC_CLAIM_FINALIZER);
     return dc_kube_patch_take(&patch, ret, err);
@@ -404,7 +414,10 @@ static void note_proofs(struct dc_kube_patch *patch, const json_t *hidden)
         set_annotation(patch, DC_NOTE_INHERITED, json_string("true"));
 }
 
-/* The claim by which an export reads a snapshot. Whoever forges one loses no volume but that of this new claim. */
+/*
+ * Whether an export created this PVC to read a snapshot. A user who forges such a PVC can lose
+ * only that PVC's own volume.
+ */
 static bool is_of_export(const json_t *claim)
 {
     const json_t *owner = dc_find_owner(claim, "VolumeExport");
@@ -416,7 +429,7 @@ static bool is_of_export(const json_t *claim)
            strncmp(name + prefix, uid, strlen(uid)) == 0;
 }
 
-/* The same of the claim into which a drill restores a backup. */
+/* Whether a drill (a test restore of a backup) created this PVC. */
 static bool is_of_drill(const json_t *claim)
 {
     const char *name = dc_json_text_or_empty(claim, "metadata.name");
@@ -427,9 +440,10 @@ static bool is_of_drill(const json_t *claim)
 }
 
 /*
- * A device or file system grows on the node when a pod first has it, and only if its claim's status.capacity is too small.
- * kube-controller-manager takes that from this annotation when it binds (pv_controller.go, updateClaimStatus), and csi-resizer
- * then goes on with the user's claim. It writes the annotation itself only with its feature gate AnnotateFsResize.
+ * Passes an unfinished expansion on to the user's PVC. A volume grows on the node when a pod
+ * first mounts it, but only if the PVC's status.capacity is too small. kube-controller-manager
+ * takes that value from this annotation (pv_controller.go, updateClaimStatus). csi-resizer
+ * writes the annotation only with the feature gate AnnotateFsResize.
  */
 static void hand_on_expansion(struct dc_kube_patch *patch, const json_t *volume,
                               const json_t *hidden)
@@ -442,8 +456,8 @@ static void hand_on_expansion(struct dc_kube_patch *patch, const json_t *volume,
 }
 
 /*
- * The mark on a static volume is good for one fill. Kubernetes' note that it has chosen the
- * claim goes too, since dc_volume_is_filled() reads it as the sign of an older fill.
+ * Removes the fillable label from a static PV, since it permits only one fill. Also removes
+ * bound-by-controller, which dc_volume_is_filled() would take as a sign of an older fill.
  */
 static void use_up_mark(struct dc_kube_patch *patch, const json_t *volume, const json_t *hidden)
 {
@@ -456,8 +470,8 @@ static void use_up_mark(struct dc_kube_patch *patch, const json_t *volume, const
 }
 
 /*
- * A user gets the volume with the policy of its class. Private volumes of the cache, of exports and
- * of drills go with their PVCs, or each backup would leave a copy behind in a class with Retain.
+ * A user's PV gets its original reclaim policy. Private PVs of the cache, exports and drills
+ * get Delete; otherwise each backup would leave a copy behind in a StorageClass with Retain.
  */
 static void set_final_policy(struct dc_kube_patch *patch, const json_t *volume,
                              const json_t *hidden, const json_t *claim, struct dc_permit permit)
@@ -480,7 +494,10 @@ int dc_volume_rebind(const json_t *volume, const json_t *hidden, const json_t *c
 
     dc_kube_patch_test_identity(&patch, volume, true);
     test_claim_uid(&patch, hidden);
-    /* Once Released, it is deleted whomever it names: the hidden claim may go as soon as the volume is filled. */
+    /*
+     * A Released PV may be deleted whatever its claimRef says, and the temporary PVC can
+     * disappear as soon as the PV is populated.
+     */
     dc_kube_patch_test(&patch, json_string("Bound"), "status", "phase");
     dc_kube_patch_replace(&patch, dc_claim_ref(claim), "spec", "claimRef");
     if (dc_is_read_only(claim))

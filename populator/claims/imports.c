@@ -13,21 +13,23 @@
 #include "observe/observe.h"
 #include "runtime/frame/health.h"
 
-/* A claim waits for its Import's probe at most: a server that answers does so within that. */
+/* How long a PVC waits for its Import's probe. A healthy server responds within this time. */
 #define SHARE_MS 2000u
-/* A claim's probe is under way, which brings the status. */
+/* The polling interval while an Import waits for the result of a PVC's probe. */
 #define CLAIM_MS 1000u
 
 struct import {
-    struct dc_entry entry;          /* first member */
-    struct dc_probe_findings found; /* for the status: by its own probe, or by a claim */
-    int64_t generation;             /* ... of which spec */
-    char claim[DC_UID_SIZE];        /* the last one that has asked for a probe of its own */
-    char *uncounted; /* a text: the validator of layers that a claim has found, and not read */
-    bool has_new_secrets; /* since the probe that failed */
+    struct dc_entry entry; /* Must be the first member. */
+    /* The result for the status, from the Import's own probe or from a PVC's. */
+    struct dc_probe_findings found;
+    int64_t generation;      /* The generation of the Import that `found` describes. */
+    char claim[DC_UID_SIZE]; /* The last PVC that started its own probe. */
+    /* The validator of an image whose layers a PVC's probe has skipped, or NULL. */
+    char *uncounted;
+    bool has_new_secrets; /* The Secrets have changed since the probe failed. */
 };
 
-/* How long what its own probe has found still serves claims; 0: not any more, or nothing was found. */
+/* Returns how much longer a final probe result may be reused, or 0. */
 static uint64_t fresh_ms(const struct dc_probe_findings *p, uint64_t now_ms)
 {
     bool over = p->state == DC_PROBE_OK ||
@@ -36,7 +38,7 @@ static uint64_t fresh_ms(const struct dc_probe_findings *p, uint64_t now_ms)
     return over ? dc_probe_fresh_ms(p, now_ms) : 0;
 }
 
-/* The same of the last listing, by whomever, for the claims of its cache. */
+/* Returns how much longer the cache's PVCs may reuse the last file listing, or 0. */
 static uint64_t listed_ms(const struct import *i, int64_t generation, uint64_t now_ms)
 {
     return i->found.listing_ms > 0 && i->found.version && i->generation == generation
@@ -44,9 +46,12 @@ static uint64_t listed_ms(const struct import *i, int64_t generation, uint64_t n
                : 0;
 }
 
-/* --- For claims --- */
+/* --- Sharing probes with PVCs --- */
 
-/* A user's claim needs an answer from after it has asked. The claims of the cache give nobody access. */
+/*
+ * Gives the last listing to a PVC of the cache. That is safe because it grants nobody access,
+ * whereas a user's PVC must check the source itself.
+ */
 static bool share_with_cache(struct dc_claims *c, const struct import *i,
                              struct dc_entry *claim, uint64_t now_ms)
 {
@@ -63,7 +68,7 @@ bool dc_import_share_probe(struct dc_claims *c, const struct dc_view *view,
 {
     struct import *i = dc_work_state(c->work, &dc_import_reconciler, dc_uid(s->source));
 
-    /* Once: a claim that asks again wants to know what the source is by then. */
+    /* Share only at first. A PVC that probes again needs the current state of the source. */
     if (claim->share_until_ms == 0)
         claim->share_until_ms = view->now_ms + SHARE_MS;
     if (!i)
@@ -80,8 +85,8 @@ bool dc_import_share_probe(struct dc_claims *c, const struct dc_view *view,
         dc_wake_claim(c, claim->uid);
         return true;
     }
-    if (may &&
-        own->probe_turn != DC_TURN_NONE) { /* the status that it brings wakes the claim */
+    /* The status update after the probe wakes the PVC. */
+    if (may && own->probe_turn != DC_TURN_NONE) {
         dc_wake_in(out, claim->share_until_ms - view->now_ms);
         return true;
     }
@@ -98,7 +103,10 @@ static void note_findings(struct dc_claims *c, const char *uid, int64_t generati
         i->generation = generation;
 }
 
-/* Counting the files of layers is a download. It is left to the Import's own probe, once for each version. */
+/*
+ * Counting the files in image layers requires a download, so that is left to the Import's own
+ * probe, once for each version.
+ */
 void dc_import_note_probe(struct dc_claims *c, const struct dc_entry *claim)
 {
     const struct dc_probe_findings *p = &claim->probe;
@@ -109,7 +117,7 @@ void dc_import_note_probe(struct dc_claims *c, const struct dc_entry *claim)
     }
     struct import *i = dc_wake_or_add(c->work, &dc_import_reconciler, claim->source_uid);
     if (i)
-        (void)dc_text_set(&i->uncounted, dc_text(p->validator)); /* else with the next claim */
+        (void)dc_text_set(&i->uncounted, dc_text(p->validator));
 }
 
 void dc_import_note_fill(struct dc_claims *c, const struct dc_entry *claim,
@@ -129,7 +137,7 @@ void dc_import_note_fill(struct dc_claims *c, const struct dc_entry *claim,
 
 /* --- The reconciler --- */
 
-/* What keeps it from being probed, as a probe that failed would say it. */
+/* Reports why the Import cannot be probed, in the same form as a failed probe. */
 static void report_problem(const struct dc_view *view, const json_t *import,
                            struct dc_report *report, struct dc_outcome *out)
 {
@@ -144,7 +152,7 @@ static void report_problem(const struct dc_view *view, const json_t *import,
     dc_set_status(out, dc_import_make_status(import, &problem, view->now));
 }
 
-/* Whether it is still due with the status that is about to be written. */
+/* Whether the Import will still need a probe after the pending status update. */
 static bool stays_due(const json_t *import, const struct dc_outcome *out)
 {
     dc_autojson json_t *next = json_copy((json_t *)(uintptr_t)import);
@@ -166,7 +174,7 @@ static void keep_own_findings(struct import *i)
         i->generation = i->entry.source_generation;
     free(dc_steal(i->uncounted));
     i->has_new_secrets = false;
-    dc_secrets_forget(&i->entry.secrets); /* nothing else needs them */
+    dc_secrets_forget(&i->entry.secrets);
 }
 
 static bool awaits_secrets(const json_t *import)

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/imports.h - an Import's status says what its source is, also before any claim names it.
+ * claims/imports.h - probes each Import and reports its format and size, even if no PVC uses
+ * it.
  *
- *     an Import without such a status, or with one of an earlier spec -> an entry -> an agent reads the head of
- *     the source, as for a claim -> the status -> no entry
- *
- * Each agent has its turn. What was found serves the claims of the next seconds as well. Claims go first: their probes
- * have places of their own, and what they find out is the Import's status, too.
+ * An Import has an entry only while its status is missing or outdated. The agents take turns to
+ * probe, and PVCs reuse the result for a few seconds. Probes for PVCs have their own slots, and
+ * update the Import's status too.
  */
 #pragma once
 #include "claims/context.h"
@@ -14,14 +13,16 @@
 extern const struct dc_reconciler dc_import_reconciler, dc_import_health_reconciler;
 
 /*
- * A claim is to be probed. True: it need not be, as its Import was probed just now, and the claim is woken; or it waits
- * for the probe that is under way.
+ * Lets a PVC use its Import's probe. Returns true if the PVC got a recent result or is waiting
+ * for a running probe, and false if it needs its own.
  */
 bool dc_import_share_probe(struct dc_claims *c, const struct dc_view *view,
                            struct dc_entry *claim, const struct dc_observation *s,
                            struct dc_outcome *out);
-/* A claim has been probed. */
+/* Passes the result of a PVC's probe on to the status of its Import. */
 void dc_import_note_probe(struct dc_claims *c, const struct dc_entry *claim);
-/* A worker pod has read all of a source, which no agent may have been there to probe. */
+/*
+ * Fills in an Import's status from a finished fill, in case no agent was available to probe it.
+ */
 void dc_import_note_fill(struct dc_claims *c, const struct dc_entry *claim,
                          const struct dc_observation *s);

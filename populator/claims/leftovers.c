@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/leftovers.c - ends a controller that has let go of all claims. */
+/* claims/leftovers.c - stops the controller once --release-claims has released all PVCs. */
 #include "claims/leftovers.h"
 
 #include <string.h>
@@ -11,12 +11,15 @@
 #include "observe/snapshot.h"
 
 #define LOOK_MS   500u
-#define SETTLE_MS 1000u /* for the last Events */
+#define SETTLE_MS 1000u /* Time to send the last Events. */
 
 struct release {
-    bool
-        namespace_settled; /* the hidden one is not being deleted: such a one has to be gone before it can be made again */
-    uint64_t idle_ms; /* since when there is nothing to let go of; 0: there is */
+    /*
+     * The volumes namespace is not terminating. A terminating namespace would block a
+     * reinstallation.
+     */
+    bool namespace_settled;
+    uint64_t idle_ms; /* When the last object was released, or 0 if some remain. */
     bool done;
 };
 
@@ -40,7 +43,10 @@ static void add_cache_snapshot_key(const json_t *snapshot, struct dc_keys *ret)
         dc_keys_add(ret, dc_namespace(snapshot), "");
 }
 
-/* Half-written and cached volumes count until their driver has deleted them: it may be uninstalled next. */
+/*
+ * Whether nothing is left to release. Unfinished and cached PVs count until they are deleted,
+ * because their CSI driver may be uninstalled next.
+ */
 static bool is_idle(struct dc_view *view)
 {
     static const struct dc_index half_written = {DC_KUBE_PV, add_hidden_key};

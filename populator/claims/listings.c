@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/listings.c - finds a listing among the probes that run, and hands its answer to those who wait. */
+/*
+ * claims/listings.c - finds a running file listing, and passes its result to the waiting PVCs.
+ */
 #include "claims/listings.h"
 
 #include <string.h>
@@ -53,8 +55,9 @@ void dc_listing_end(struct dc_claims *c, struct dc_entry *e, bool has_answer)
     e->listing.begun_ms = 0;
     for (struct dc_entry *next; (next = LIST_FIRST(&e->listing.followers)) != NULL;) {
         dc_listing_unfollow(next);
+        /* If the copy fails, that PVC lists the files itself. */
         if (has_answer)
-            (void)dc_probe_copy(&next->probe, &e->probe); /* else it lists them itself */
+            (void)dc_probe_copy(&next->probe, &e->probe);
         dc_wake_claim(c, next->uid);
     }
 }

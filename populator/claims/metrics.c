@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/metrics.c - what is counted of claims. */
+/* claims/metrics.c - defines and updates the metrics of the volume populator. */
 #include "claims/metrics.h"
 
 #include <ctype.h>
@@ -86,10 +86,11 @@ static const struct dc_metric families[N_FAMILIES] = {
 };
 
 struct dc_claims_metrics {
-    struct dc_family *family[N_FAMILIES]; /* of the runtime's registry, as are all series */
+    /* The runtime's registry owns the families and all series. */
+    struct dc_family *family[N_FAMILIES];
 
-    /* Made at start: what has not happened is there as 0. */
-    struct dc_series *action[DC_ACT_COUNT][2]; /* failed, done */
+    /* These series are created at startup, so that they are exported as 0. */
+    struct dc_series *action[DC_ACT_COUNT][2]; /* Index 0 counts failures, and 1 successes. */
     struct dc_series *claims[DC_PHASE_COUNT];
     struct dc_series *kept_volumes[DC_KEPT_VOLUME_REASONS];
     struct dc_series *outages[DC_OUTAGES];
@@ -98,9 +99,9 @@ struct dc_claims_metrics {
     struct dc_series *claim_seconds, *fill_seconds, *queue_seconds, *queue_age;
 };
 
-/* --- Made and freed --- */
+/* --- Setup --- */
 
-/* "ADD_FINALIZER" as a label: "add_finalizer". */
+/* Converts a name such as "ADD_FINALIZER" to a lower-case label value. */
 static void lower_name(const char *name, char *ret, size_t size)
 {
     size_t i;
@@ -184,7 +185,7 @@ void dc_claims_metrics_free(struct dc_claims_metrics *m)
     free(m);
 }
 
-/* --- As it happens --- */
+/* --- Counters and histograms --- */
 
 void dc_claims_metrics_action(struct dc_claims_metrics *m, enum dc_action_kind kind, bool ok)
 {
@@ -244,7 +245,7 @@ void dc_claims_metrics_shared_pod(struct dc_claims_metrics *m, size_t claims)
         dc_series_add(m->shared_pods, claims);
 }
 
-/* --- As it is just now --- */
+/* --- Gauges --- */
 
 void dc_claims_metrics_state(struct dc_claims_metrics *m, const struct dc_claims_state *state)
 {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/metrics.h - what the controller counts of claims, actions and fills, beside
- * runtime/process/metrics.h. deploy/docs/reference/metrics.md lists the names, which stay.
+ * claims/metrics.h - the metrics for PVCs, actions and fills. Their names are stable, and are
+ * listed in deploy/docs/reference/metrics.md.
  *
- * All are for the loop's thread. m may be NULL in the functions that count.
+ * Call these functions only on the event loop's thread. Those that update counters accept NULL
+ * for `m`.
  */
 #pragma once
 #include <stdbool.h>
@@ -18,21 +19,21 @@
 
 struct dc_claims_metrics;
 
-/* The numbers are shared's, and freed with it. */
+/* Registers the metrics in `shared`, which owns their values. */
 int dc_claims_metrics_new(struct dc_runtime_metrics *shared, struct dc_claims_metrics **ret,
                           struct dc_err *err);
-void dc_claims_metrics_free(struct dc_claims_metrics *m); /* NULL is allowed */
+void dc_claims_metrics_free(struct dc_claims_metrics *m); /* Accepts NULL. */
 
-/* --- As it happens --- */
+/* --- Counters and histograms --- */
 
 void dc_claims_metrics_action(struct dc_claims_metrics *m, enum dc_action_kind kind, bool ok);
-/* A claim was looked at, so long after something about it had come. */
+/* Records how long a PVC waited in the work queue. */
 void dc_claims_metrics_reconciled(struct dc_claims_metrics *m, uint64_t waited_ms);
-/* This claim has had its volume for so long. */
+/* Records the time from a PVC's creation until it was bound, which was `bound_ms` ago. */
 void dc_claims_metrics_claim(struct dc_claims_metrics *m, const json_t *claim,
                              uint64_t bound_ms);
 
-/* Something that was tried before is tried again. */
+/* The kinds of retries that are counted. */
 #define DC_CLAIMS_RETRIES(X) \
     X(ACTION, "action")      \
     X(PROBE, "probe")        \
@@ -46,16 +47,16 @@ enum dc_claims_retry {
 };
 void dc_claims_metrics_retry(struct dc_claims_metrics *m, enum dc_claims_retry what);
 
-/* So many more bytes than at the last look are pulled, and durable. */
+/* Adds the bytes that were downloaded, and made durable, since the last report. */
 void dc_claims_metrics_bytes(struct dc_claims_metrics *m, uint64_t pulled, uint64_t durable);
-/* An attempt to fill has ended. reason: that of the Event, "OK" when it went well. */
+/* Counts a finished fill. `reason` is the reason of its Event, or "OK" for success. */
 void dc_claims_metrics_fill(struct dc_claims_metrics *m, const char *reason);
-/* One that went well took so long. */
+/* Records the duration of a successful fill. */
 void dc_claims_metrics_fill_time(struct dc_claims_metrics *m, uint64_t ms);
-/* A pod is being made for so many. */
+/* Counts the PVCs that share a new worker pod. */
 void dc_claims_metrics_shared_pod(struct dc_claims_metrics *m, size_t claims);
 
-/* --- As it is just now --- */
+/* --- Gauges --- */
 
 #define DC_PHASE_COUNT (DC_PHASE_Failed + 1)
 enum dc_outage {
@@ -70,8 +71,8 @@ enum dc_outage {
 struct dc_claims_state {
     size_t outages[DC_OUTAGES];
     size_t claims[DC_PHASE_COUNT], stuck;
-    size_t ready, delayed; /* in the queue */
-    uint64_t oldest_ms;    /* how long the first of the ready ones waits */
+    size_t ready, delayed; /* PVCs in the work queue. */
+    uint64_t oldest_ms;    /* How long the oldest ready PVC has been queued. */
     size_t agents, agents_ready;
     size_t kept_volumes[DC_KEPT_VOLUME_REASONS];
 };

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/outages.c - checks the agents, the gateways, the volumes namespace and the certificates. */
+/*
+ * claims/outages.c - checks the agents, the gateways, the volumes namespace and the
+ * certificates.
+ */
 #include "claims/outages.h"
 
 #include "runtime/process/runtime.h"

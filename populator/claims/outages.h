@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/outages.h - finds the faults of the installation that stop work, for the metrics. */
+/* claims/outages.h - counts installation problems that stop all work, for the metrics. */
 #pragma once
 #include "claims/context.h"
 
-/* Leaves ret unchanged unless this process leads. */
+/*
+ * Counts the problems of each kind. Leaves `ret` unchanged unless this process is the leader.
+ */
 void dc_count_outages(const struct dc_claims *c, size_t ret[DC_OUTAGES]);

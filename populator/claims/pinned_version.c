@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/pinned_version.c - see pinned_version.h. */
+/* claims/pinned_version.c - compares the result of a probe with an Import's pinned version. */
 #include "claims/pinned_version.h"
 
 #include <stdio.h>
@@ -8,7 +8,9 @@
 #include "registry/reference.h"
 #include "runtime/source_version.h"
 
-/* The successful probe has reset the count of failures. This count gives a pause of a minute. */
+/*
+ * The successful probe has reset the count of failures. This count gives a pause of a minute.
+ */
 #define TRIES_FOR_LONGEST_BACKOFF 8
 
 bool dc_import_is_pinned(const json_t *import)
@@ -43,7 +45,7 @@ void dc_probe_enforce_pin(struct dc_probe_findings *probe, const json_t *import)
     (void)snprintf(message, sizeof message,
                    "the source has changed and does not offer version %.160s",
                    dc_text(dc_json_annotation(import, DC_NOTE_PINNED_VERSION)));
-    (void)dc_text_set(&probe->message, message); /* the reason is reported in any case */
+    (void)dc_text_set(&probe->message, message);
 }
 
 int dc_require_pinned_version(const struct dc_probe_findings *probe, const json_t *import,

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/population.c - writes the Population of a claim. Field names: deploy/crds/populations.yaml.
+ * claims/population.c - writes the Population of a PVC. deploy/crds/populations.yaml defines
+ * its fields.
  *
- *     report -> a moment later: (create it once) -> patch its status -> a second later, or more where many are written,
- *     again if more was reported
- *
- * A claim that is filled within the moment costs two writes and one Event. A Population of that name that belongs to an
- * older claim is deleted and created again.
+ * The Population is created shortly after the first report, and its status is then patched at a
+ * limited rate. A PVC that finishes within that first delay costs two writes and one Event. A
+ * Population that belongs to an earlier PVC of the same name is recreated.
  */
 #include "claims/population.h"
 
@@ -24,41 +23,50 @@
 #include "observe/clone.h"
 #include "runtime/frame/health.h"
 
-#define FIRST_MS       1000u
-#define GOING_MS       5000u /* a Population goes with its claim: written only when that lasts */
+#define FIRST_MS 1000u
+/* A terminating PVC's status is written only if the deletion takes this long. */
+#define GOING_MS       5000u
 #define WRITE_EVERY_MS 1000u
 #define RETRY_MS       5000u
-#define AT_ONCE        16u  /* writes under way */
-#define TURN_MS        100u /* between two writes of what was written before, of all together */
+#define AT_ONCE        16u /* The limit on writes in flight. */
+/* The minimum interval between progress updates, across all Populations. */
+#define TURN_MS 100u
 
 enum step { STEP_NONE, STEP_CREATE, STEP_PATCH, STEP_DELETE };
 
-/* The state of an entry, by the UID of the claim. Pointers to char are texts: see observe/entry.h. */
+/* The reporting state of one PVC. Its strings are owned, and may be NULL. */
 struct dc_population {
     char *ns, *name;
     char fill_id[DC_UID_SIZE];
-    /* The status as JSON, which takes a fifth of the memory of a tree. Of thousands that wait, it is dropped when written. */
+    /*
+     * The desired status as JSON text, which takes a fifth of the memory of a tree. For a
+     * waiting PVC, it is freed once written.
+     */
     char *wanted;
     uint64_t wanted_hash;
-    bool unsent;   /* no request has had it */
-    bool writes;   /* a request is under way */
-    bool created;  /* the Population is there */
-    bool ending;   /* forget it when all is written */
-    bool gone;     /* ... or at once */
-    bool going;    /* the claim is being deleted */
-    bool routine;  /* see dc_backlog_is_routine() */
-    bool has_turn; /* see take_turn() */
-    bool waits;    /* in line for one of AT_ONCE writes */
+    bool unsent;   /* The desired status has not been sent yet. */
+    bool writes;   /* A request is in flight. */
+    bool created;  /* The Population exists. */
+    bool ending;   /* Drop this entry after the last write. */
+    bool gone;     /* Drop this entry without writing. */
+    bool going;    /* The PVC is terminating. */
+    bool routine;  /* The result of dc_backlog_is_routine(). */
+    bool has_turn; /* The rate limit allows the next write. See take_turn(). */
+    bool waits;    /* The entry is queued until fewer than AT_ONCE writes are in flight. */
     TAILQ_ENTRY(dc_population) link;
-    uint64_t begun_ms, due_ms; /* nothing is written before due_ms */
+    /* The time of the first report, and the earliest time for the next write. */
+    uint64_t begun_ms, due_ms;
     enum dc_phase phase;
     struct dc_failing failing;
     char *last_error;
     char since[DC_RFC3339_SIZE];
-    /* The last Event. One that reports progress alone waits, and is dropped if the claim goes on before it is sent. */
+    /*
+     * The last Event. A progress Event is delayed, and is dropped if the PVC moves on before it
+     * is sent.
+     */
     struct {
-        uint64_t hash;          /* of its reason and message */
-        char *reason, *message; /* only while it waits */
+        uint64_t hash;          /* A hash of the reason and the message. */
+        char *reason, *message; /* Set only while the Event is delayed. */
         bool any_sent;
     } event;
 };
@@ -71,8 +79,8 @@ static bool is_over(const struct dc_status_fields *f)
 }
 
 /*
- * What is not known takes the field off (null in a merge patch), except at the end: a controller
- * that was started again does not know what the one before has written.
+ * Sets a status field, or removes it if `value` is NULL. After the fill, unknown fields are
+ * left alone, because a restarted controller does not know their values.
  */
 static void put_field(json_t *status, const struct dc_status_fields *f, const char *key,
                       json_t *value)
@@ -91,7 +99,7 @@ static json_t *format_progress(const struct dc_status_fields *f)
 {
     uint64_t total = f->fill->total_bytes, done = f->fill->durable_bytes;
 
-    if (total == 0) { /* a compressed image: only what is served has a known size */
+    if (total == 0) { /* For a compressed image, only the download size is known. */
         total = f->fill->served_bytes;
         done = f->fill->pulled_bytes;
     }
@@ -99,7 +107,7 @@ static json_t *format_progress(const struct dc_status_fields *f)
         return json_string("100.00%");
     if (f->report->phase != DC_PHASE_Filling || total == 0)
         return NULL;
-    /* 100 % is said by those who have verified it. */
+    /* Show 100 % only after the data has been verified. */
     double percent = 100.0 * (double)DC_MIN(done, total) / (double)total;
     return json_sprintf("%.2f%%", DC_MIN(percent, 99.99));
 }
@@ -118,7 +126,9 @@ static json_t *number_or_null(uint64_t n)
     return n > 0 && n <= INT64_MAX ? json_integer((json_int_t)n) : NULL;
 }
 
-/* The CSI driver that has refused the agent, if that is the error of the report; NULL: none. */
+/*
+ * Returns the CSI driver that rejected the agent, if that is the reported error, or else NULL.
+ */
 static const char *find_refusing_driver(const struct dc_status_fields *f)
 {
     const char *driver = dc_text(f->fill->refused_by), *error = f->report->error;
@@ -126,7 +136,10 @@ static const char *find_refusing_driver(const struct dc_status_fields *f)
     return driver[0] && error && strcmp(error, dc_text(f->fill->message)) == 0 ? driver : NULL;
 }
 
-/* A merge patch keeps what it does not name. */
+/*
+ * Builds status.error. Absent fields are set to null, or the merge patch would keep their old
+ * values.
+ */
 static json_t *make_error(const struct dc_status_fields *f)
 {
     dc_autojson json_t *more =
@@ -159,7 +172,7 @@ json_t *dc_status_make(const struct dc_status_fields *f)
     if (!status)
         return NULL;
     put_field(status, f, "progress", format_progress(f));
-    /* The zeros behind an image that is smaller than its volume are not part of the total. */
+    /* The zeros that are written after the image do not count towards the total. */
     const uint64_t most = f->fill->total_bytes > 0 ? f->fill->total_bytes : UINT64_MAX;
     put_field(status, f, "bytesDone", number_or_null(DC_MIN(f->fill->durable_bytes, most)));
     put_field(status, f, "bytesTotal", number_or_null(f->fill->total_bytes));
@@ -175,7 +188,7 @@ json_t *dc_status_make(const struct dc_status_fields *f)
     put_field(status, f, "strategy",
               clones ? json_string(dc_strategy_name(f->facts.strategy)) : NULL);
     put_field(status, f, "strategyReason", clones ? text_or_null(f->facts.why) : NULL);
-    /* These end with the fill, whatever was known. */
+    /* These fields are always removed when they have no value. */
     json_t *gone = format_rate(f);
     (void)json_object_set_new(status, "rate", gone ? gone : json_null());
     gone = text_or_null(f->last_error);
@@ -220,7 +233,8 @@ static void report_event(struct dc_population *p, const struct dc_report *report
 {
     uint64_t hash = dc_hash_add_field(dc_hash_text(report->reason), report->message);
 
-    if (p->event.reason && strcmp(p->event.reason, report->reason) != 0) { /* it has passed */
+    /* The delayed Event is out of date. */
+    if (p->event.reason && strcmp(p->event.reason, report->reason) != 0) {
         drop_waiting_event(p);
         p->event.hash = 0;
     }
@@ -247,7 +261,7 @@ static void send_waiting_event(struct dc_population *p, struct dc_outcome *out)
 
 /* --- Writing --- */
 
-/* The last word, as far as can be seen: it waits for nothing. */
+/* Whether the status is final, and so is written without delay. */
 static bool is_last(const struct dc_population *p)
 {
     return !p->going && (p->phase == DC_PHASE_Succeeded || p->phase == DC_PHASE_Failed);
@@ -261,7 +275,10 @@ static void leave_line(struct dc_claims *c, struct dc_population *p)
     p->waits = p->writes = false;
 }
 
-/* The UID of a Population that the answer shows to be an older claim's; NULL: none. */
+/*
+ * Processes the response to a write. Returns the Population's UID if it belongs to an earlier
+ * PVC, or else NULL.
+ */
 static const char *take_answer(const struct dc_view *view, struct dc_population *p)
 {
     const struct dc_answer *a = &view->answers[0];
@@ -288,13 +305,14 @@ static const char *take_answer(const struct dc_view *view, struct dc_population 
     }
     log_failure(p, "ignoring: a Population could not be written", &a->err);
     p->due_ms = view->now_ms + RETRY_MS;
-    p->gone = p->gone || p->ending; /* for display only: not worth staying for */
+    /* Do not retry for a finished PVC, since the status is only informational. */
+    p->gone = p->gone || p->ending;
     return NULL;
 }
 
 /*
- * Whether it may write now. What goes on is written again in turn, so that thousands of claims do not take the API
- * server's time; those that have nothing to say take no turn.
+ * Applies the global rate limit, so that thousands of PVCs do not overload the API server.
+ * Returns true if the write may proceed, and otherwise reserves a later time.
  */
 static bool take_turn(struct dc_claims *c, struct dc_population *p, uint64_t now_ms)
 {
@@ -359,13 +377,13 @@ static void reconcile_population(struct dc_view *view, const json_t *claim, void
     const struct dc_entry *e = dc_find_claim(c, view->key);
 
     (void)claim;
-    p->unsent = p->unsent || (p->writes && !view->step); /* it was never sent */
+    p->unsent = p->unsent || (p->writes && !view->step); /* The last request was never sent. */
     leave_line(c, p);
     const char *older = view->step ? take_answer(view, p) : NULL;
     out->finished = true;
     /*
-     * Nobody reports on a finished claim, and a late write would reach the next one of its
-     * name.
+     * Check that a finished PVC still exists, or a late write could reach a new PVC with the
+     * same name.
      */
     if (p->ending && p->unsent &&
         strcmp(dc_uid(dc_view_get(view, DC_KUBE_PVC, p->ns, p->name)), view->key) != 0)
@@ -381,7 +399,7 @@ static void reconcile_population(struct dc_view *view, const json_t *claim, void
     } else if (!p->waits) {
         dc_wake_in(out, p->due_ms - view->now_ms);
     }
-    /* Each that has its turn passes it on if a place is still free. */
+    /* Wake the next queued Population if another write may start. */
     const struct dc_population *next = TAILQ_FIRST(&c->populations.waiting);
     if (next && c->populations.writes < AT_ONCE)
         dc_wake(c->work, &dc_population_reconciler, dc_work_key(next));
@@ -399,7 +417,7 @@ static void clear_population(void *context, void *state)
     free(p->last_error);
 }
 
-/* Entries are made by dc_population_report() alone. */
+/* Only dc_population_report() creates entries. */
 static bool select_none(const struct dc_runtime_config *config, const json_t *claim)
 {
     (void)config, (void)claim;
@@ -415,14 +433,17 @@ const struct dc_reconciler dc_population_reconciler = {
     .reconcile = reconcile_population,
 };
 
-/* --- For the reconciler of claims --- */
+/* --- Called by the PVC reconciler --- */
 
 static struct dc_population *find_population(const struct dc_claims *c, const char *uid)
 {
     return dc_work_state(c->work, &dc_population_reconciler, uid);
 }
 
-/* Takes status. What was reported before stays, where nothing newer is known. */
+/*
+ * Sets the desired status, taking ownership of `status`. After the fill, missing fields keep
+ * their earlier values.
+ */
 static void want_status(struct dc_population *p, json_t *status)
 {
     dc_autojson json_t *wanted = status;
@@ -432,7 +453,7 @@ static void want_status(struct dc_population *p, json_t *status)
     (void)json_object_update_missing(wanted, before);
     dc_autofree char *text = wanted ? json_dumps(wanted, JSON_COMPACT | JSON_SORT_KEYS) : NULL;
     if (!text || dc_hash_text(text) == p->wanted_hash)
-        return; /* without memory: when something is reported again */
+        return; /* If memory ran out, the next report tries again. */
     free(p->wanted);
     p->wanted_hash = dc_hash_text(text);
     p->wanted = dc_steal(text);
@@ -454,8 +475,8 @@ void dc_population_report(struct dc_claims *c, const struct dc_view *view,
     p->begun_ms = p->begun_ms ? p->begun_ms : view->now_ms;
     p->ending = p->gone = false;
     p->going = p->going || goes;
-    if (report->phase != p->phase ||
-        goes) /* a phase that passes at once is not worth a write */
+    /* Delay the write, in case the new phase is short. */
+    if (report->phase != p->phase || goes)
         p->due_ms = DC_MAX(p->due_ms, view->now_ms + (p->going ? GOING_MS : FIRST_MS));
     if ((p->phase == DC_PHASE_Succeeded) != (report->phase == DC_PHASE_Succeeded) ||
         !p->since[0])

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/population.h - what a claim's owner is told: its Population, and Events on the claim.
+ * claims/population.h - reports progress to the user, in a Population object and in Events on
+ * the PVC.
  *
- * For display only: best effort, never read back, waited for only at the end and not for long. A
- * Population is written when a phase has lasted for a second, then at most once a second, and all that
- * have something new to say together at most 10 times a second; success and failure at once. What is
- * told in between is merged, and an Event that tells of progress alone goes with the write of the
- * Population that says the same. A claim that only waits in a backlog gets one such Event, and no Population yet.
+ * Reporting is best effort, and no decision depends on it. Success and failure are written at
+ * once. Other updates are merged: a phase must last a second, each Population is written at
+ * most once a second, and all together are updated at most 10 times a second. Progress Events
+ * are sent with those writes. A PVC that is only waiting in a backlog gets one Event, and its
+ * Population later.
  */
 #pragma once
 #include "claims/context.h"
@@ -14,12 +15,13 @@
 
 extern const struct dc_reconciler dc_population_reconciler;
 
-/* What is known beside the report; "" and 0: not yet. */
+/* Status fields that are not part of the report. "" and 0 mean unknown. */
 struct dc_status_facts {
     const char *node, *digest;
-    bool is_digest_inherited;  /* from the fill of a cached volume */
-    enum dc_strategy strategy; /* of a Clone */
-    const char *why;           /* that strategy; static, or the observation's */
+    /* The digest was computed when the cached volume was populated. */
+    bool is_digest_inherited;
+    enum dc_strategy strategy; /* Set only for a Clone. */
+    const char *why;           /* The reason for the strategy. Borrowed. */
     int64_t attempt;
 
     /* For status.failedWith. secret_versions is NULL unless a change of them starts a retry. */
@@ -27,30 +29,36 @@ struct dc_status_facts {
     int64_t source_generation;
 };
 
-/* From the claim's reconcile. An Event goes into *out when reason or message differ from the last one's. */
+/*
+ * Queues a status update from the PVC's reconcile. Adds an Event to `*out` if the reason or
+ * message has changed.
+ */
 void dc_population_report(struct dc_claims *c, const struct dc_view *view,
                           const struct dc_entry *e, const json_t *claim,
                           const struct dc_report *report, const struct dc_status_facts *facts,
                           struct dc_outcome *out);
-/* Nothing more will be reported. What is pending is still written, unless the claim is gone or going. */
+/* Ends reporting for a PVC. A pending update is still written, unless `claim_gone` is set. */
 void dc_population_end(struct dc_claims *c, const char *uid, bool claim_gone);
 
-/* The phase that was last reported; DC_PHASE_NONE: none was. */
+/* Returns the last reported phase, or DC_PHASE_NONE. */
 enum dc_phase dc_population_phase(const struct dc_claims *c, const char *uid);
-/* See claims/failing.h. */
+/* Returns whether the PVC is progressing, waiting, stuck or done. See claims/failing.h. */
 enum dc_state dc_population_state(const struct dc_claims *c, const char *uid, int64_t wall_ms);
 /* Whether all that was reported has been written. */
 bool dc_population_is_written(const struct dc_claims *c, const char *uid);
 
-/* The Population of the claim with this name and UID; a new reference, NULL: out of memory. */
+/* Builds the Population for a PVC. Returns a new reference, or NULL if out of memory. */
 json_t *dc_population_make(const char *ns, const char *name, const char *uid);
-/* Its status for people; the same. */
+/*
+ * The input of dc_status_make(), which returns a new Population status, or NULL if out of
+ * memory.
+ */
 struct dc_status_fields {
     const struct dc_report *report;
     const struct dc_fill_findings *fill;
     struct dc_status_facts facts;
     const char *last_error;
-    const char *since;         /* RFC 3339, of the condition */
-    const char *failing_since; /* RFC 3339, or NULL */
+    const char *since;         /* The condition's lastTransitionTime, in RFC 3339 format. */
+    const char *failing_since; /* An RFC 3339 time, or NULL. */
 };
 json_t *dc_status_make(const struct dc_status_fields *f);

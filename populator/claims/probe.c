@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/probe.c - gives out turns to probe, takes an agent's answer, and words it. Field names: deploy/crds/imports.yaml. */
+/*
+ * claims/probe.c - queues probes, stores their results, and builds the status that
+ * deploy/crds/imports.yaml defines.
+ */
 #include "claims/probe.h"
 
 #include <stdio.h>
@@ -20,7 +23,7 @@
 #define LONG_DEADLINE_MS  600000u
 #define SHORT_DEADLINE_MS 30000u
 
-/* --- Turns --- */
+/* --- Probe slots --- */
 
 void dc_probes_init(struct dc_probes *p, unsigned max)
 {
@@ -72,7 +75,7 @@ bool dc_probes_enter(struct dc_probes *p, struct dc_entry *e)
 
 struct dc_entry *dc_probes_next(struct dc_probes *p)
 {
-    const char *full = ""; /* thousands in a row may be of one namespace */
+    const char *full = ""; /* Skips runs of entries from a namespace that has no free slot. */
     struct dc_entry *e;
 
     TAILQ_FOREACH(e, &p->waiting, probe_link)
@@ -120,7 +123,7 @@ void dc_probe_explain_deadline(const struct dc_entry *e, struct dc_err *err)
                       SHORT_DEADLINE_MS / 1000);
 }
 
-/* --- An agent's answer --- */
+/* --- The agent's response --- */
 
 static void note_failure(struct dc_probe_findings *p, const char *reason,
                          const struct dc_err *err, bool retryable)
@@ -132,10 +135,13 @@ static void note_failure(struct dc_probe_findings *p, const char *reason,
     if (retryable)
         p->cause.remedy = DC_REMEDY_RETRY;
     (void)snprintf(p->reason, sizeof p->reason, "%s", reason);
-    (void)dc_text_set(&p->message, err->msg); /* else it is reported without */
+    (void)dc_text_set(&p->message, err->msg);
 }
 
-/* "KEY=VALUE". None of ours: whoever made the image does not say what Decant does with the claim. */
+/*
+ * Adds a "KEY=VALUE" label. Keys with Decant's prefix are ignored, so that an image cannot
+ * control how its PVC is handled.
+ */
 static void add_label(json_t *labels, const char *text, size_t length)
 {
     size_t key = strcspn(text, "=");
@@ -158,7 +164,10 @@ const char *dc_probe_choose_validator(const struct dc_probe_findings *p, const j
                        (int)(strrchr(version, '"') - version + 1), version);
         return etag;
     }
-    /* The probe and the fill may never reach the same server. A fill mixes no versions anyway. */
+    /*
+     * After a restart, accept any version, because the probe and the fill may always reach
+     * different mirrors. A fill never mixes versions.
+     */
     return !version[0] && restarts > 0 ? "" : dc_text(p->validator);
 }
 
@@ -187,7 +196,7 @@ static void take_source(struct dc_probe_findings *p,
 
     dc_probe_forget(p);
     if (!dc_text_set(&p->validator, r->validator)) {
-        /* Without it a source that changes meanwhile would go unnoticed. */
+        /* Without the validator, a change of the source would go unnoticed. */
         (void)dc_fail(&err, DC_NO_MEMORY, 0, "out of memory");
         note_failure(p, dc_err_reason(err.kind), &err, true);
         return;
@@ -198,7 +207,7 @@ static void take_source(struct dc_probe_findings *p,
     p->files = r->files;
     p->room_bytes = r->room_bytes;
     p->folders = r->folders;
-    /* These are part of the version. */
+    /* The version is valid only together with the digest and the variant. */
     if (dc_text_set(&p->digest, r->digest) && dc_text_set(&p->variant, r->variant))
         (void)dc_text_set(&p->version, r->version);
 }
@@ -312,7 +321,10 @@ static void describe_probe(const struct dc_probe_findings *probe, char *ret, siz
             (unsigned long long)(dc_claim_needed_bytes(probe->virtual_bytes, false) / DC_MIB));
 }
 
-/* A problem that goes on is not written again because it took 3 ms instead of 2. */
+/*
+ * Whether two messages are equal apart from their numbers. This avoids a status update when
+ * only a duration in an error has changed.
+ */
 static bool differ_in_numbers(const char *a, const char *b)
 {
     static const char digits[] = "0123456789";
@@ -370,12 +382,15 @@ static json_t *make_condition(const json_t *import, const struct dc_probe_findin
                      "lastTransitionTime", now);
 }
 
-/* What the first bytes have shown. */
+/* Builds the status fields for the source's format, size and version. */
 static json_t *make_facts(const struct dc_probe_findings *probe)
 {
     bool ok = probe->state == DC_PROBE_OK;
     uint64_t n = ok && probe->virtual_bytes <= INT64_MAX / 2 ? probe->virtual_bytes : 0;
-    /* Of an image in a registry, or what an object store says; what tells versions of other sources apart is no digest. */
+    /*
+     * Registries and some object stores provide a digest. Other validators are not reported as
+     * one.
+     */
     const char *digest = probe->digest ? probe->digest : dc_text(probe->validator);
     json_t *status =
         json_pack("{ss* ss* ss*}", "format", probe->format[0] ? probe->format : NULL, "digest",
@@ -414,7 +429,8 @@ json_t *dc_import_make_status(const json_t *import, const struct dc_probe_findin
     if (!dc_json_put(status, "conditions", json_pack("[o]", condition)))
         return NULL;
     (void)json_object_del(status, "error");
-    json_t *cache = dc_json_at(import, "status.cache"); /* another controller's */
+    /* The cache controller owns this field. */
+    json_t *cache = dc_json_at(import, "status.cache");
     if (cache && json_object_set(status, "cache", cache) != 0)
         return NULL;
     if (probe->cause.remedy != DC_REMEDY_NONE &&

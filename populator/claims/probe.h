@@ -1,58 +1,71 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/probe.h - an agent reads the head of a source; what it finds is the status of the Import, and serves its claims.
+ * claims/probe.h - queues probes, in which an agent reads a source's header, and turns their
+ * results into an Import's status.
  *
- * So many sources are probed at a time, and no namespace keeps others from their turn: a server that does not answer holds
- * a probe until its deadline, and with it one of the streams that an agent has for all calls.
+ * Concurrent probes are limited, and are shared fairly among namespaces. An unresponsive server
+ * blocks a probe until its timeout, and with it one of the agent's gRPC streams.
  */
 #pragma once
 #include "claims/context.h"
 
-/* At once: half of the streams of a connection. */
+/* The limit on concurrent probes for PVCs: half of the streams of a gRPC connection. */
 #define DC_PROBES_MAX 64
-/* Of Imports that no claim waits for, beside those: however many there are, claims do not wait for them. */
+/* A separate limit for Imports without a PVC, so that they never delay PVCs. */
 #define DC_IMPORT_PROBES_MAX 16
 
 void dc_probes_init(struct dc_probes *p, unsigned max);
-/* Whether it is e's turn. Else it waits in line. */
+/* Returns true if the entry has a probe slot. Otherwise the entry is queued. */
 bool dc_probes_enter(struct dc_probes *p, struct dc_entry *e);
 /*
- * The deadline in milliseconds for the probe of e, whose turn it is. The agent detects a silent
- * server, so this is normally only an upper bound. At most half of the turns get that much time,
- * so that slow servers cannot keep other sources waiting for long.
+ * Returns the timeout in milliseconds for an entry that has a probe slot. The agent detects
+ * unresponsive servers, so this is only an upper bound. At most half of the slots get the long
+ * timeout, so that slow servers cannot block other sources.
  */
 uint32_t dc_probes_choose_deadline(const struct dc_probes *p, struct dc_entry *e);
-/* If e's probe has exceeded that deadline, replace gRPC's message with one for users. */
+/* If the probe has timed out, replaces gRPC's error message with one for users. */
 void dc_probe_explain_deadline(const struct dc_entry *e, struct dc_err *err);
-/* Its turn is over, or it needs none any more. */
+/* Releases the entry's probe slot, or removes the entry from the queue. */
 void dc_probes_leave(struct dc_probes *p, struct dc_entry *e);
-/* Gives the turn to one that waits, which is to be woken; NULL: there is no room for any. */
+/*
+ * Gives a free slot to a queued entry, which the caller must wake. Returns NULL if none can
+ * start.
+ */
 struct dc_entry *dc_probes_next(struct dc_probes *p);
 
-/* FillStatus.labels, of an image that nobody could probe. NULL: none. */
+/*
+ * Parses FillStatus.labels, which reports the labels of an image that was not probed. Returns
+ * NULL if it is empty.
+ */
 json_t *dc_probe_parse_labels(const char *lines);
-/* The answer to ProbeSource. */
+/* Stores the response to ProbeSource. */
 void dc_probe_take(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
                    uint64_t now_ms);
-/* The same of FindBackup. Nothing is final: the bucket, its login or the key may be put right. */
+/*
+ * Stores the response to FindBackup. Every error is retried, because the bucket, credentials or
+ * key may be fixed.
+ */
 void dc_probe_take_backup(struct dc_probe_findings *p, const struct dc_agent_answer *answer,
                           uint64_t now_ms);
 
 #define DC_PROBE_ETAG_SIZE 256
 /*
- * The version that a fill has to find; "": any. restarts: how often the PVC has started over. The
- * result may point into etag.
+ * Returns the version of the source that the fill must find, or "" for any. `restarts` is how
+ * often the PVC has started over. The result may point into `etag`.
  */
 const char *dc_probe_choose_validator(const struct dc_probe_findings *p, const json_t *spec,
                                       unsigned restarts, char etag[DC_PROBE_ETAG_SIZE]);
 
-/* Whether this is an Import that says neither what the source of its spec is nor why it can never be used, and could. */
+/*
+ * Whether the object is an Import that can be probed, and has no final result for its current
+ * spec.
+ */
 bool dc_import_is_due(const json_t *import);
-/* Whether it says why the source of its spec cannot be used, and is not probed again. */
+/* Whether the Import's status reports a permanent error for its current spec. */
 bool dc_import_is_refused(const json_t *import);
 /*
- * Its whole status, a new reference; NULL: out of memory. Of a source that cannot be reached at present, what was found
- * before stays.
+ * Builds an Import's status. Returns a new reference, or NULL if out of memory. After a
+ * temporary error, earlier results are kept.
  */
 json_t *dc_import_make_status(const json_t *import, const struct dc_probe_findings *probe,
                               const char *now);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/proxies.c - moves the volume of a proxy PVC, relays the provisioner's errors, and cleans up.
+ * claims/proxies.c - moves the volume of a proxy PVC, relays the provisioner's errors, and
+ * cleans up.
  *
- * Proxies have their own reconciler, so that one which cannot be deleted holds up no user's PVC.
+ * Proxies have their own reconciler, so that one which cannot be deleted holds up no user's
+ * PVC.
  */
 #include "claims/proxies.h"
 

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/rebind.c - gives the volume to the claim, after a last look at the API server itself.
+ * claims/rebind.c - moves the PV to the user's PVC, after checking the live state on the API
+ * server.
  *
- * The caches may be behind. The claim must still be this one, not going and not bound to another volume, and our
- * worker pod must be gone, as must a VolumeAttachment that is not kept for a pod.
- * The source, the claim or snapshot that a Clone names, and the grant for that
- * must be those that the plan has compared with what was copied.
+ * The watch caches may be stale. The PVC must still exist, and be neither terminating nor bound
+ * elsewhere. Our worker pod must be gone, and so must our VolumeAttachment unless a pod will
+ * take it over. The source, the cloned object and its grant must be the ones that the plan saw.
  *
- * The volume need not be read: the patch holds only for the version that the plan has seen, and while it is the hidden
- * claim's. That no attachment of somebody else names it is taken from the cache: nobody makes one for a volume that only the
- * hidden claim may use.
+ * The PV need not be read, because the patch tests its version and claimRef. Other
+ * VolumeAttachments are checked only in the cache, since nobody else attaches the PV of a
+ * temporary PVC.
  */
 #include <stdio.h>
 #include <string.h>
@@ -47,7 +47,10 @@ static void list_checks(const struct dc_action_run *run, struct checks *c)
     enum dc_kube_kind kind = DC_KUBE_UPLOAD;
 
     c->all[c->n++] = (struct check){IS_FREE, dc_ref_of(DC_KUBE_PVC, s->claim), s->claim};
-    /* Each cache is as of another moment: a new leader may see the hidden claim filled and its volume not yet attached. */
+    /*
+     * The caches are not synchronised, so a new leader may see the completion marker before it
+     * sees the pod or the attachment.
+     */
     if (dc_writer_is_pod(o->hidden.route.writer))
         c->all[c->n++] = (struct check){
             IS_GONE,
@@ -77,7 +80,10 @@ static void list_checks(const struct dc_action_run *run, struct checks *c)
         c->all[c->n++] = (struct check){IS_UNCHANGED, dc_ref_of(kind, s->grant), s->grant};
 }
 
-/* Sources and grants by a list: the roles allow that for the watches, and not always a get. */
+/*
+ * Reads one object. Sources and grants are listed by name, because RBAC always allows list for
+ * them, but not always get.
+ */
 static void ask_server(const struct check *c, struct dc_outcome *out)
 {
     char selector[sizeof "metadata.name=" + 256];
@@ -94,7 +100,7 @@ static void ask_server(const struct check *c, struct dc_outcome *out)
                    NULL);
 }
 
-/* Whether the same is there as was planned on, or neither. */
+/* Whether the live object matches the observed one, or both are missing. */
 static bool is_unchanged(const json_t *observed, const json_t *now)
 {
     static const char *const same[] = {"metadata.uid", "metadata.deletionTimestamp"};
@@ -115,13 +121,18 @@ static bool is_as_expected(const struct dc_observation *s, const struct check *c
         return a->answer == DC_KUBE_NOT_FOUND;
     if (c->expects == IS_UNCHANGED)
         return is_unchanged(c->observed, json_array_get(json_object_get(a->body, "items"), 0));
-    /* The claim may name the volume already, by its owner's hand: only another one is in the way. */
+    /*
+     * The user may already have set volumeName to this PV. Only a different PV is a conflict.
+     */
     return a->answer == DC_KUBE_DONE && dc_json_is_same_object(a->body, c->observed) &&
            !dc_json_is_deleting(a->body) &&
            (!named[0] || strcmp(named, dc_name(s->volume)) == 0);
 }
 
-/* False: they are asked for, or have failed. */
+/*
+ * Returns true if the live objects are as expected, and false while they are being read or if
+ * they differ.
+ */
 static bool pass_checks(struct dc_action_run *run)
 {
     struct checks checks = {0};
@@ -144,7 +155,10 @@ static bool pass_checks(struct dc_action_run *run)
     return true;
 }
 
-/* Of a snapshot of a Filesystem volume nobody knows what is in it. */
+/*
+ * Whether the volume is known to contain a disk.img file. For a snapshot of a Filesystem
+ * volume, that is usually unknown.
+ */
 static bool has_disk_file(const struct dc_observation *s)
 {
     const char *content = dc_json_annotation(s->origin, DC_NOTE_CDI_CONTENT);
@@ -158,7 +172,11 @@ static bool has_disk_file(const struct dc_observation *s)
            dc_json_text_is(s->origin_volume, "spec.sourceVolumeMode", "Block");
 }
 
-/* Without it KubeVirt exports a Filesystem claim as a tree of files (pkg/storage/export/export, isKubevirtContentType). NULL: none. */
+/*
+ * Returns the content type annotation if the PVC needs it, or NULL. Without it, KubeVirt
+ * exports a Filesystem PVC as a directory tree (pkg/storage/export/export,
+ * isKubevirtContentType).
+ */
 static json_t *make_content_note(const struct dc_observation *s)
 {
     return has_disk_file(s) && !dc_json_annotation(s->claim, DC_NOTE_CDI_CONTENT)
@@ -166,7 +184,7 @@ static json_t *make_content_note(const struct dc_observation *s)
                : NULL;
 }
 
-/* The annotations that the PVC lacks. NULL: none. */
+/* Returns the annotations that the PVC lacks, or NULL. */
 static json_t *make_notes(const struct dc_observation *s)
 {
     dc_autojson json_t *lineage = dc_backup_make_lineage(s->claim, s->hidden);
@@ -180,7 +198,10 @@ static json_t *make_notes(const struct dc_observation *s)
     return notes;
 }
 
-/* What the source says of the claim, before anybody can use it. The owner's own labels and annotations count. False: none are missing. */
+/*
+ * Adds the source's labels and annotations to the PVC before it is bound. The user's own labels
+ * take precedence. Returns false if nothing is missing.
+ */
 static bool add_labels(struct dc_action_run *run)
 {
     json_t *missing = NULL, *notes = make_notes(run->s), *value;
@@ -202,7 +223,10 @@ static bool add_labels(struct dc_action_run *run)
     return true;
 }
 
-/* If a policy of the cluster refuses them, the data is no worse without them. */
+/*
+ * Checks the response to add_labels(). A rejection by an admission policy is only logged, since
+ * the data is still usable.
+ */
 static bool take_labels(struct dc_action_run *run)
 {
     const struct dc_answer *a = &run->view->answers[0];
@@ -217,7 +241,10 @@ static bool take_labels(struct dc_action_run *run)
     return run->out->failure.kind == DC_OK;
 }
 
-/* Checks, labels, and the record of the handover. Returns true when all are done. */
+/*
+ * Checks the live objects, adds labels and records the handover. Returns true when all three
+ * are done.
+ */
 static bool prepare_rebind(struct dc_action_run *run)
 {
     if (run->step == DC_STEP_HANDOVER)

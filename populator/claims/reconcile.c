@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/reconcile.c - one reconcile of a claim, and which claims have an entry.
+ * claims/reconcile.c - reconciles a PVC: processes responses, observes, plans, reports and
+ * applies the action.
  *
- *     take the answers -> observe -> plan -> report to the Population and the Upload -> apply
- *
- * An entry is by the UID of the claim, and outlives it: whatever we have made names that UID, and is taken down after a
- * crash even if the claim is gone.
+ * An entry is keyed by the PVC's UID, and outlives the PVC. All of our objects carry that UID,
+ * so they are cleaned up after a crash even if the PVC is gone.
  */
 #include "claims/reconcile.h"
 
@@ -37,15 +36,15 @@
 #include "observe/snapshot.h"
 #include "plan/plan_quota.h"
 
-/* How long the finalizer of a filled claim waits for its Population. */
+/* How long a populated PVC keeps our finalizer while its Population is being written. */
 #define SETTLE_MS 2000
-/* How long a claim at most waits for others: to be marked, and for what it leaves behind to be deleted. */
+/* The longest delays in a burst: for adding our finalizer, and for deleting a temporary PVC. */
 #define MARK_MS    400
 #define REMAINS_MS 60000
 
 /* --- Reports --- */
 
-/* While the API server refuses the action, its owner hears why nothing moves. */
+/* Tells the user that the API server is rejecting the action. */
 static void describe_refusal(const struct dc_last_action *last, struct dc_report *report)
 {
     report->phase = report->phase == DC_PHASE_NONE ? DC_PHASE_Pending : report->phase;
@@ -57,7 +56,10 @@ static void describe_refusal(const struct dc_last_action *last, struct dc_report
     (void)snprintf(report->message, sizeof report->message, "%s", last->refusal);
 }
 
-/* Returns that of a claim in the hidden namespace; NULL: there is none. */
+/*
+ * Reports a rejected action. Returns the error if it concerns a PVC in the volumes namespace,
+ * or else NULL.
+ */
 static const char *report_refusal(const struct dc_last_action *last,
                                   const struct dc_observed *o, struct dc_action *action)
 {
@@ -73,7 +75,9 @@ static const char *report_refusal(const struct dc_last_action *last,
                : NULL;
 }
 
-/* Only the entry of the cached volume's claim knows it. */
+/*
+ * Observes an API error that blocks the cached volume. Only the cache PVC's own entry has it.
+ */
 static void observe_cache_refusal(const struct dc_action_run *run, struct dc_observation *s)
 {
     if (s->observed.cache.state != DC_CACHED_COMING || !s->cache.claim)
@@ -84,7 +88,10 @@ static void observe_cache_refusal(const struct dc_action_run *run, struct dc_obs
     s->observed.cache.refusal = cached ? cached->last.refusal : NULL;
 }
 
-/* planned: the report without a refusal. */
+/*
+ * Updates the Population, the Upload and the Import. `planned` is the report without API
+ * errors.
+ */
 static void report_status(const struct dc_action_run *run, const struct dc_action *action,
                           const struct dc_report *planned)
 {
@@ -110,7 +117,7 @@ static void report_status(const struct dc_action_run *run, const struct dc_actio
     if (s->claim)
         dc_population_report(run->claims, run->view, e, s->claim, &action->report, &facts,
                              run->out);
-    else /* its Population has gone with it */
+    else /* The Population was deleted with the PVC. */
         dc_population_end(run->claims, e->uid, true);
     dc_upload_report(run->claims, run->view, run->entry, s, planned);
     if (action->kind == DC_ACT_RECORD_DONE && s->observed.fill.state == DC_FILL_SUCCEEDED &&
@@ -127,11 +134,11 @@ static void log_action(const struct dc_entry *e, const struct dc_action *action)
            {"node", action->node[0] ? action->node : NULL}, {"reason", action->report.reason});
 }
 
-/* --- Actions that wait for others --- */
+/* --- Delaying actions --- */
 
 /*
- * Success is shown before the claim's finalizer goes: nobody comes back to a claim without one, so what
- * a crash left unwritten then would stay so. Not waited for when the API does not take it.
+ * Whether to keep the finalizer until success has been reported, for at most SETTLE_MS. A PVC
+ * without the finalizer is not reconciled after a crash, so its status would stay outdated.
  */
 static bool must_settle(const struct dc_claims *c, struct dc_entry *e, uint64_t now_ms,
                         const struct dc_action *action)
@@ -144,7 +151,7 @@ static bool must_settle(const struct dc_claims *c, struct dc_entry *e, uint64_t 
     return now_ms - e->settle_ms < SETTLE_MS;
 }
 
-/* Of many claims at once: see observe/backlog.h. */
+/* Whether the action should wait for a burst of PVCs to end. See observe/backlog.h. */
 static bool must_yield(struct dc_claims *c, struct dc_entry *e, const struct dc_observed *o,
                        const struct dc_action *action)
 {
@@ -165,7 +172,9 @@ static bool must_yield(struct dc_claims *c, struct dc_entry *e, const struct dc_
            dc_burst_must_wait(&c->deletions, now_ms, REMAINS_MS, &e->yield_ms);
 }
 
-/* How long the action at most waits, as other claims are not bound yet: see observe/backlog.h. 0: it does not. */
+/*
+ * Returns the longest time to postpone a cleanup during a backlog, or 0. See observe/backlog.h.
+ */
 static uint64_t defer_ms(struct dc_claims *c, struct dc_entry *e, const struct dc_observed *o,
                          const struct dc_action *action)
 {
@@ -174,13 +183,16 @@ static uint64_t defer_ms(struct dc_claims *c, struct dc_entry *e, const struct d
 
     if (!tidies || action->report.phase != DC_PHASE_Succeeded)
         return 0;
-    /* These go after the hidden claim, and the owner of what was cloned may wait for that. */
+    /*
+     * The copy source and the snapshot are deleted after the temporary PVC, and may be blocking
+     * the source's owner.
+     */
     if (o->copy_source.exists || o->shared_snapshot.exists)
         return 0;
     return dc_backlog_defer(&c->backlog, &e->backlog, o->now_ms);
 }
 
-/* How long to wait before the action; 0: not at all. */
+/* Returns how long to delay the action, or 0. */
 static uint64_t hold_ms(struct dc_claims *c, struct dc_entry *e, const struct dc_observed *o,
                         const struct dc_action *action)
 {
@@ -277,7 +289,8 @@ static void reconcile_claim(struct dc_view *view, const json_t *claim, void *sta
     c->placed = true;
     if (dc_take_answers(&run))
         dc_import_note_probe(c, e);
-    out->finished = true; /* every wait has its time in the plan, or is for a person */
+    /* No periodic resync is needed, because the plan sets its own timers. */
+    out->finished = true;
     if (dc_observe_claim(&c->observer, view, e, &s, &out->failure) == 0)
         plan_claim(&run, &s);
     if (e->fill.state == DC_FILL_RUNNING && e->fill.renew_ms > view->now_ms)
@@ -310,7 +323,7 @@ static void clear_claim(void *context, void *state)
     dc_entry_done(e);
 }
 
-/* Not those that were done before we came, or that we have let go. */
+/* Selects the PVCs to populate. Bound or terminating PVCs without our finalizer are skipped. */
 static bool select_claim(const struct dc_runtime_config *config, const json_t *claim)
 {
     bool finished = (dc_json_str(claim, "spec.volumeName") || dc_json_is_deleting(claim)) &&
@@ -320,7 +333,7 @@ static bool select_claim(const struct dc_runtime_config *config, const json_t *c
            (dc_is_our_claim(claim) || dc_dropped_source(claim) != DC_DROPPED_NOTHING);
 }
 
-/* Names and labels may hold more than a UID can have. */
+/* Adds a UID from a name or label, unless it is too long to be one. */
 static void add_owner(struct dc_keys *ret, const char *uid)
 {
     if (uid && uid[0] && strlen(uid) < DC_UID_SIZE)

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/released_volumes.c - deletes retained PVs that nobody has used, and counts the PVs that are kept. */
+/*
+ * claims/released_volumes.c - deletes retained PVs that nobody has used, and counts the PVs
+ * that are kept.
+ */
 #include "claims/released_volumes.h"
 
 #include <string.h>
@@ -25,8 +28,9 @@ static bool is_scratch_volume(const json_t *volume)
 }
 
 /*
- * Selects scratch volumes, and PVs that arrived after their temporary PVC had gone. Each of these
- * annotations shows that the PV was not new, or that somebody has decided about it already.
+ * Selects scratch volumes, and PVs that arrived after their temporary PVC had gone. Each of
+ * these annotations shows that the PV was not new, or that somebody has decided about it
+ * already.
  */
 static bool select_volume(const struct dc_runtime_config *config, const json_t *volume)
 {
@@ -49,7 +53,9 @@ static bool is_private(struct dc_view *view, const json_t *volume)
 {
     const json_t *class = dc_class_of(view, volume);
 
-    /* Older releases gave all attempts one name, so the user's volume may have this directory. */
+    /*
+     * Older releases gave all attempts one name, so the user's volume may have this directory.
+     */
     if (dc_class_names_storage_after_claim(class) && !is_scratch_volume(volume))
         return false;
     return dc_volume_is_private(

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/released_volumes.h - retained PVs whose PVC of ours is gone. */
+/* claims/released_volumes.h - handles retained PVs whose temporary PVC has been deleted. */
 #pragma once
 #include "runtime/frame/reconciler.h"
 #include "runtime/storage/kept_volume.h"

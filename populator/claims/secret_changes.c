@@ -5,7 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The interval grows with each poll. After about 17 minutes, the import is probably unattended. */
+/*
+ * The interval grows with each poll. After about 17 minutes, the import is probably unattended.
+ */
 #define POLL_STEP_MS       1000u
 #define POLL_ATTENDED_MS   45000u
 #define POLL_UNATTENDED_MS 180000u

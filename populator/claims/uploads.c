@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/uploads.c - writes the status of an Upload and the Secret with its token. Field names: deploy/crds/uploads.yaml. */
+/*
+ * claims/uploads.c - writes the status of an Upload and the Secret with its token. Field names:
+ * deploy/crds/uploads.yaml.
+ */
 #include "claims/uploads.h"
 
 #include <stdio.h>
@@ -15,52 +18,58 @@
 #include "runtime/frame/health.h"
 
 #define RETRY_MS  3000u
-#define FIRST_MS  1000u  /* before reporting why nobody can send yet */
-#define GOING_MS  3000u  /* after a claim was deleted: wait for others before reporting it */
-#define LATEST_MS 60000u /* ... but not longer than this */
-#define TURN_MS   50u    /* between the reports of two deleted claims */
+#define FIRST_MS  1000u  /* The delay before reporting why an Upload is not ready. */
+#define GOING_MS  3000u  /* The delay before reporting a deleted PVC, in case more follow. */
+#define LATEST_MS 60000u /* The longest wait for a burst of deletions to end. */
+#define TURN_MS   50u    /* The interval between the reports of two deleted PVCs. */
 #define NAME_SIZE (DC_UID_SIZE + 8)
 
 enum step { STEP_NONE, STEP_PATCH_SECRET, STEP_CREATE_SECRET };
 
-/* The runtime counts none: between two, the entry rests. */
+/*
+ * Failed writes of the Secret before an error is reported. The runtime does not count these,
+ * because the entry sleeps between tries.
+ */
 #define FAILURES_MAX 3u
 
-/* Where the fill is that takes an upload, for the gateway. */
+/* Where the gateway must send an upload. */
 struct dc_upload_target {
-    bool pod;          /* a worker pod takes it */
-    bool passing;      /* ... will: an agent waits, and a token may name no node */
-    uint64_t capacity; /* of the volume */
-    char node[256];    /* "": nowhere yet */
-    char agent[DC_AGENT_TARGET_SIZE]; /* its address; "": a worker pod, or not known now */
+    bool pod; /* A worker pod receives the upload. */
+    /* An agent waits until a worker pod takes over, so the token must not specify a node. */
+    bool passing;
+    uint64_t capacity; /* The size of the volume in bytes. */
+    char node[256];    /* "" if no node has been chosen yet. */
+    /* The agent's address. "" for a worker pod, or if it is unknown. */
+    char agent[DC_AGENT_TARGET_SIZE];
 };
 
-/* The state of an entry. */
+/* The in-memory state of one Upload. */
 struct upload {
-    bool ready;             /* an agent waits for the bytes, or takes them */
-    bool failed;            /* the fill of its claim has failed */
-    char *reason, *message; /* texts; NULL: no claim has reported yet */
+    bool ready;             /* A writer is waiting for data, or receiving it. */
+    bool failed;            /* The PVC's fill has failed. */
+    char *reason, *message; /* NULL until a PVC has reported. */
     char fill_id[DC_UID_SIZE];
     struct dc_upload_target target;
-    unsigned moves; /* of the target */
+    unsigned moves; /* How often the target has changed. */
 
-    uint64_t due_ms;    /* nothing is written before; 0: at once */
-    bool ending;        /* forget it when all is written */
-    bool going;         /* the claim was deleted */
-    bool has_turn;      /* going: to be reported next */
-    uint64_t latest_ms; /* going: when to report it at the latest */
+    uint64_t due_ms;    /* The earliest time for the next write, or 0. */
+    bool ending;        /* Drop this entry after the last write. */
+    bool going;         /* The PVC was deleted. */
+    bool has_turn;      /* A time has been reserved for reporting the deletion. */
+    uint64_t latest_ms; /* When to stop waiting for other PVCs to be deleted. */
 
-    unsigned failures;   /* of writing the Secret, in a row */
-    bool secret_missing; /* to be created, not patched */
+    unsigned failures;   /* Consecutive failures to write the Secret. */
+    bool secret_missing; /* The Secret must be created instead of patched. */
+    /* The token in the Secret, and the token that is being written. */
     struct token {
-        char fill_id[DC_UID_SIZE]; /* "": there is none */
+        char fill_id[DC_UID_SIZE]; /* "" if there is no token. */
         unsigned moves;
-        uint64_t trust;   /* from hash_trust() */
-        int64_t renew_ms; /* wall time */
-    } token, sent;        /* in the Secret; on its way there */
+        uint64_t trust;   /* The result of hash_trust(). */
+        int64_t renew_ms; /* Wall-clock time. */
+    } token, sent;
 };
 
-/* --- What is to be said --- */
+/* --- The desired status --- */
 
 static void set_condition(struct upload *u, bool ready, const char *reason, const char *message)
 {
@@ -69,7 +78,7 @@ static void set_condition(struct upload *u, bool ready, const char *reason, cons
     (void)dc_text_set(&u->message, message);
 }
 
-/* An agent that is not ready for a moment keeps its place. */
+/* Updates the target. The address of an agent that is temporarily not ready is kept. */
 static void set_target(struct upload *u, const struct dc_upload_target *p)
 {
     bool there = strcmp(p->node, u->target.node) == 0 && p->pod == u->target.pod;
@@ -80,7 +89,10 @@ static void set_target(struct upload *u, const struct dc_upload_target *p)
     u->moves++;
 }
 
-/* The volumes are deleted after the claims, which takes about as long again. */
+/*
+ * Estimates when a burst of deletions ends. Deleting the PVs takes about as long again as
+ * deleting the PVCs.
+ */
 static uint64_t all_gone_ms(const struct dc_claims *c)
 {
     return c->uploads.gone_ms +
@@ -122,8 +134,8 @@ void dc_upload_end(struct dc_claims *c, struct dc_entry *e, bool filled, uint64_
 }
 
 /*
- * Also while the volume is attached for a sender, or a pod is made, or the other way round: the agent that has waited
- * keeps the same upload until then.
+ * Whether a client can upload now. That includes the time in which the volume or a worker pod
+ * is being set up or removed, because the waiting agent holds the upload meanwhile.
  */
 static bool takes_upload(const struct dc_fill_findings *f, const struct dc_observed *o)
 {
@@ -146,7 +158,7 @@ static void find_target(struct dc_view *view, const struct dc_observation *s,
     bool passing = dc_writer_is_pod(p->route.writer) && l->node[0] && !taken;
     struct dc_agent_pod pod;
 
-    /* A volume that is yet to be made will have what the claim asks for, at least. */
+    /* A PV that has yet to be provisioned will have at least the requested size. */
     *ret = (struct dc_upload_target){.capacity = s->volume ? s->observed.volume.capacity_bytes
                                                            : s->observed.claim.request_bytes,
                                      .pod = dc_writer_is_pod(p->route.writer) && !passing,
@@ -200,7 +212,10 @@ void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry
         set_condition(u, ready, report->reason, report->message);
 }
 
-/* An earlier controller has said where to send. If a claim still waits for that, the claim will report. */
+/*
+ * Closes an Upload that an earlier controller published, unless an unbound PVC still references
+ * it.
+ */
 static void recall_upload(struct dc_view *view, const json_t *upload, struct upload *u)
 {
     const json_t *claims = dc_claims_of_source(view, DC_KUBE_UPLOAD, dc_namespace(upload),
@@ -229,7 +244,7 @@ static json_t *make_url(const struct dc_view *view, const json_t *upload)
                         dc_name(upload));
 }
 
-/* Steals data. */
+/* Builds the token's Secret. Takes ownership of `data`. */
 static json_t *make_secret(const json_t *upload, const char *name, json_t *data)
 {
     return json_pack("{ss ss s{ss ss s{ss ss} s[{ss ss ss ss}]} ss so}", "apiVersion", "v1",
@@ -240,13 +255,14 @@ static json_t *make_secret(const json_t *upload, const char *name, json_t *data)
                      "uid", dc_uid(upload), "type", "Opaque", "stringData", data);
 }
 
-/* Signed with the certificate by which the agents know this controller. */
+/* Creates a token, signed with the controller's TLS key, which the agents trust. */
 static int make_token(const struct dc_view *view, const json_t *upload, const struct upload *u,
                       char **ret, struct dc_err *err)
 {
     const struct dc_claims *c = view->context;
     int64_t expires = view->wall_ms / 1000 + (int64_t)c->settings->token_s;
-    bool passing = u->target.passing; /* the gateway looks at the status */
+    /* Without a node in the token, the gateway uses the Upload's status. */
+    bool passing = u->target.passing;
     dc_autojson json_t *claims =
         json_pack("{ss so ss ss* ss* sI sI}", "use", "upload", "upload",
                   json_sprintf("%s/%s", dc_namespace(upload), dc_name(upload)), "fill",
@@ -265,7 +281,10 @@ static int make_token(const struct dc_view *view, const json_t *upload, const st
     return dc_pass_make(crt, key, text, ret, err);
 }
 
-/* Changes with the certificate that signs tokens, and with the CA that goes into their Secret. */
+/*
+ * Hashes the certificate that signs tokens and the gateway's CA, to detect a rotation of
+ * either.
+ */
 static uint64_t hash_trust(struct dc_view *view)
 {
     const struct dc_claims *c = view->context;
@@ -285,7 +304,7 @@ static bool is_token_due(struct dc_view *view, const struct upload *u)
            view->wall_ms >= u->token.renew_ms || u->token.trust != hash_trust(view);
 }
 
-/* With a new token, or without any. */
+/* Writes a new token to the Secret, or clears the token if the Upload is not ready. */
 static void write_secret(struct dc_view *view, const json_t *upload, struct upload *u,
                          struct dc_outcome *out)
 {
@@ -314,7 +333,10 @@ static void write_secret(struct dc_view *view, const json_t *upload, struct uplo
     dc_add_request(out, &request, make_secret(upload, get_secret_name(upload, name), data));
 }
 
-/* Its claim tells people to send the image, so this has to say why they cannot. */
+/*
+ * Reports that the token cannot be stored. The PVC asks the user to upload, so the Upload must
+ * explain why that fails.
+ */
 static void report_refusal(const struct dc_view *view, const json_t *upload,
                            const struct dc_err *why, struct dc_outcome *out)
 {
@@ -343,7 +365,7 @@ static void take_answer(const struct dc_view *view, const json_t *upload, struct
             return;
         if (u->ready && strcmp(u->token.fill_id, u->fill_id) != 0)
             report_refusal(view, upload, &a->err, out);
-        if (u->ending) /* tokens expire on their own */
+        if (u->ending) /* Give up clearing the token, which expires anyway. */
             u->token.fill_id[0] = '\0';
     }
 }
@@ -368,8 +390,8 @@ static void write_status(const struct dc_view *view, const json_t *upload,
 }
 
 /*
- * If thousands of claims are deleted at once, the API server is the bottleneck. So nothing is reported until all are
- * gone, and then one after the other.
+ * Schedules the report of a deleted PVC. To spare the API server, reports wait for a burst of
+ * deletions to end, and are then spaced out.
  */
 static void take_turn(struct dc_claims *c, struct upload *u, uint64_t now_ms)
 {
@@ -380,7 +402,10 @@ static void take_turn(struct dc_claims *c, struct upload *u, uint64_t now_ms)
     u->due_ms = c->uploads.turn_ms = DC_MAX(c->uploads.turn_ms + TURN_MS, now_ms);
 }
 
-/* The token comes first, so that the status never names a Secret that lacks it, and a crash leaves no token behind. */
+/*
+ * The Secret is written before the status, so the status never references a missing token, and
+ * a crash leaves no token behind.
+ */
 static void reconcile_upload(struct dc_view *view, const json_t *upload, void *state,
                              struct dc_outcome *out)
 {

@@ -1,22 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/uploads.h - what the owner of an Upload is told: where to send the image, and a token.
+ * claims/uploads.h - publishes the URL and the token for an Upload.
  *
- *     ready -> token into the Secret -> status of the Upload -> renewed at half its life
- *     filled -> the Secret emptied -> status
- *     the claim gone, or going -> some seconds later: the Secret emptied -> status
+ * When a fill is ready, the token is written to a Secret, and then the Upload's status is
+ * updated. The token is renewed at half its lifetime. It is cleared once the PVC is populated,
+ * or a few seconds after the PVC is deleted.
  *
- * The Secret is "upload-UID" of the Upload, owned by it, in its namespace. Tokens are signed with
- * the controller's TLS key and name Upload, fill and node: another fill's is worth nothing, and so is
- * that of a fill that has ended, or has moved to another node. Never read back.
+ * The Secret is named "upload-UID", is owned by the Upload, and is never read back. A token is
+ * signed with the controller's TLS key. It is valid only for one Upload, fill and node.
  */
 #pragma once
 #include "claims/context.h"
 
 extern const struct dc_reconciler dc_upload_reconciler, dc_upload_health_reconciler;
 
-/* From the reconcile of a claim, whatever its source is. */
+/* Queues an update of the PVC's Upload. It can be called for a PVC with any kind of source. */
 void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry *e,
                       const struct dc_observation *s, const struct dc_report *report);
-/* The claim is filled, or gone: nothing is to be sent any more. */
+/* Closes the Upload, because its PVC has been populated or deleted. */
 void dc_upload_end(struct dc_claims *c, struct dc_entry *e, bool filled, uint64_t now_ms);

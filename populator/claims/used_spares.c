@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/used_spares.c - keeps the volume of a used spare, and tells the cache which are unused. */
+/*
+ * claims/used_spares.c - keeps the volume of a used spare, and tells the cache which are
+ * unused.
+ */
 #include "claims/used_spares.h"
 
 #include "agents/new_volume.h"
@@ -10,7 +13,7 @@
 #define POLL_MS         1000u
 #define ABSENCE_POLL_MS 10000u
 
-/* The PVC that has had the spare is taking it again. */
+/* Whether the PVC that had the spare before etcd was restored is taking it again. */
 static bool is_reclaimed(struct dc_view *view, const json_t *spare, const json_t *handover)
 {
     char name[DC_HIDDEN_CLAIM_NAME_SIZE];

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/used_spares.h - takes spares that have reached a user out of the cache. See handovers.h. */
+/*
+ * claims/used_spares.h - takes spares that have reached a user out of the cache. See
+ * handovers.h.
+ */
 #pragma once
 #include "runtime/frame/reconciler.h"
 

@@ -12,7 +12,7 @@
 #define ANSWERS   "handover answers"
 
 #define BATCH 1000u
-/* A new leader asks about many keys at once. */
+/* How long to collect queries into a batch. A new leader has many at once. */
 #define GATHER_MS 20u
 #define CALL_MS   10000u
 /* How long absent agents are waited for, if both copies of a record could be with them. */
@@ -21,14 +21,19 @@
 struct witness {
     bool is_agent, is_ready;
     bool has_log; /* Agents of older releases record nothing. */
-    /* The number of the last key that it has answered for, and that its running call asks for. */
+    /*
+     * The number of the last key that it has answered for, and that its running call asks for.
+     */
     uint64_t answered, asked;
     unsigned failures;
     uint64_t retry_ms, turn_ms;
     char node[DC_LABEL_SIZE];
 };
 
-/* A handover is recorded with two agents if two are up, so imports do not wait for the last one. */
+/*
+ * A handover is recorded with two agents if two are up, so imports do not wait for the last
+ * one.
+ */
 static void count_answers(struct dc_claims *c)
 {
     struct dc_witnesses *all = &c->witnesses;
@@ -110,8 +115,8 @@ struct dc_testimony dc_ask_witnesses(struct dc_claims *c, struct dc_view *view, 
 
 void dc_trust_key(struct dc_claims *c, const char *key)
 {
-    (void)dc_json_put(c->witnesses.keys, key,
-                      json_true()); /* Otherwise the agents are asked. */
+    /* If this fails, the agents are simply queried. */
+    (void)dc_json_put(c->witnesses.keys, key, json_true());
 }
 
 void dc_forget_key(struct dc_claims *c, const char *key)
@@ -125,7 +130,10 @@ static bool store_handover(struct dc_claims *c, const Decant__V1alpha1__Handover
 {
     json_t *question = json_object_get(c->witnesses.keys, h->key);
     const char *earlier = dc_json_str(json_object_get(question, "handover"), "claim_uid");
-    /* Of two PVCs that were to get one spare, nobody knows which has had it. */
+    /*
+     * If agents have recorded different PVCs for one key, it is unknown which PVC got the
+     * volume.
+     */
     const bool is_disputed = earlier && strcmp(earlier, h->claim_uid) != 0;
 
     dc_wake_topic(c->work, h->key);
@@ -212,7 +220,7 @@ static void reconcile_witness(struct dc_view *view, const json_t *pod, void *sta
     }
     if (w->is_ready)
         ask_agent(view, w, &agent, out);
-    else /* It is asked at once when it is back. */
+    else /* Query the agent without a back-off when it becomes ready again. */
         w->retry_ms = w->failures = 0;
 }
 

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * claims/witnesses.h - asks all agents which handovers they have recorded. See claims/handovers.h.
+ * claims/witnesses.h - asks all agents which handovers they have recorded. See
+ * claims/handovers.h.
  *
- * Each key that is asked about gets the next number, and each agent works through the numbers in
- * batches. An agent that appears later is asked too.
+ * Each key that is asked about gets the next number, and each agent works through the numbers
+ * in batches. An agent that appears later is asked too.
  */
 #pragma once
 #include "claims/context.h"
 
-/* It has to come before the reconcilers that call dc_ask_witnesses(). */
+/* This reconciler must be listed before those that call dc_ask_witnesses(). */
 extern const struct dc_reconciler dc_witness_reconciler;
 
-/* For the batch_timer of struct dc_witnesses. */
+/* The callback of `batch_timer` in struct dc_witnesses, which sends the pending queries. */
 void dc_wake_witnesses(struct dc_loop_timer *timer);
 
 struct dc_testimony {
@@ -23,7 +24,10 @@ struct dc_testimony {
     bool is_complete; /* Every agent has answered. */
 };
 
-/* What is known so far. If the pod writer is an agent, its answer is waited for without a limit. */
+/*
+ * Queries the agents about `key`, and returns their answers so far. If `writer` is a ready
+ * agent's pod, its answer is awaited without a timeout.
+ */
 struct dc_testimony dc_ask_witnesses(struct dc_claims *c, struct dc_view *view, const char *key,
                                      const json_t *writer);
 

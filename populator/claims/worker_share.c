@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/worker_share.c - gathers claims for one worker pod, keeps the pod for them, and splits it when one is held up. */
+/*
+ * claims/worker_share.c - tracks which PVCs are waiting for a shared worker pod, or using one.
+ */
 #include "claims/worker_share.h"
 
 #include <stdio.h>
@@ -14,28 +16,29 @@
 #include "plan/shared_worker.h"
 #include "runtime/sidecars.h"
 
-/* A fill of more may take longer than others should wait. */
+/* Larger images do not share a pod, because they would delay the other PVCs. */
 #define SHORT_BYTES (256u * DC_MIB)
-/* From the creation of a claim until it has a hidden one. */
+/* The typical time from the creation of a PVC to that of its temporary PVC. */
 #define BEGIN_MS 300u
-/* A volume that takes longer to make may never come. */
+/* How long to expect a PVC whose volume is still being provisioned. */
 #define COMING_MS 10000u
-/* By then the pod that another claim has made is in the caches, however busy the API server is. */
+/* How long a pod that another PVC has created may take to appear in the watch cache. */
 #define SEEN_MS 30000u
 
 struct sharer {
     struct dc_key_item in_list;
     char uid[DC_UID_SIZE];
-    json_t *hidden, *volume; /* while it waits for others; owned */
-    char *alike;             /* what all have in common that may share a pod; owned */
-    uint64_t coming_ms;      /* since when its volume is being made; 0: it is not */
-    uint64_t since_ms;       /* ... since when; 0: it does not */
-    uint64_t taken_ms;       /* a pod is being made for it and others since; 0: no */
-    uint64_t seen_ms;        /* since when that pod is known */
-    uint64_t runs_ms;        /* ... and runs; 0: it does not */
-    uint64_t done_ms;        /* since when it has no use for it; 0: it has */
-    bool alone;              /* it had its turn to share: further pods are its own */
-    char pod[DC_HIDDEN_CLAIM_NAME_SIZE]; /* of its last one, if that was shared */
+    json_t *hidden, *volume; /* Owned references, held while the PVC waits for others. */
+    char *alike;             /* An owned key. Only PVCs with equal keys may share a pod. */
+    uint64_t coming_ms; /* When provisioning began, or 0 if the PV is not being provisioned. */
+    uint64_t since_ms;  /* When the PVC began to wait for others, or 0. */
+    uint64_t taken_ms;  /* When another PVC began to create a pod for this one, or 0. */
+    uint64_t seen_ms;   /* When the shared pod was first observed. */
+    uint64_t runs_ms;   /* When the fill was first seen running in the shared pod, or 0. */
+    uint64_t done_ms;   /* When the PVC finished with the shared pod, or 0. */
+    bool alone;         /* The PVC has had its one chance to share a pod. */
+    /* The name of the PVC's last pod, if that was shared. */
+    char pod[DC_HIDDEN_CLAIM_NAME_SIZE];
 };
 
 static struct sharer *find_sharer(const struct dc_key_list *sharers, const char *uid)
@@ -45,7 +48,10 @@ static struct sharer *find_sharer(const struct dc_key_list *sharers, const char 
     return item ? dc_container_of(item, struct sharer, in_list) : NULL;
 }
 
-/* NULL: no memory, and so it shares nothing. */
+/*
+ * Finds or creates the sharing state of a PVC. Returns NULL if out of memory; the PVC then gets
+ * its own pod.
+ */
 static struct sharer *get_sharer(struct dc_key_list *sharers, const char *uid)
 {
     struct sharer *x = find_sharer(sharers, uid);
@@ -82,9 +88,9 @@ void dc_worker_share_forget(struct dc_key_list *sharers, const char *uid)
     free(x);
 }
 
-/* --- Who waits for a pod --- */
+/* --- PVCs that are waiting for a pod --- */
 
-/* Older programs fill one volume only. */
+/* The PodTemplate must declare support, because old worker images can fill only one volume. */
 static bool may_share(const json_t *template)
 {
     const char *says =
@@ -93,7 +99,10 @@ static bool may_share(const json_t *template)
     return says && strcmp(says, "true") == 0;
 }
 
-/* A disk image that is downloaded, and known to be small; and its pod is like those of other claims. */
+/*
+ * Whether the PVC can share a pod: it imports a small disk image, and needs no special pod
+ * settings.
+ */
 static bool is_short(const struct dc_observation *s)
 {
     const struct dc_observed *o = &s->observed;
@@ -107,8 +116,9 @@ static bool is_short(const struct dc_observation *s)
 }
 
 /*
- * What people of one namespace have made never has access to the volumes of another; and the pod runs as one user.
- * False: not known.
+ * Computes the sharing key, or returns false. Different namespaces never share a pod, so that
+ * one tenant's image cannot reach another's volume. The volume mode must match because the pod
+ * runs as one user.
  */
 static bool learn_alike(struct sharer *x, const json_t *hidden)
 {
@@ -121,7 +131,7 @@ static bool learn_alike(struct sharer *x, const json_t *hidden)
     return x->alike;
 }
 
-/* One pod can have both: some node reaches the one and the other. */
+/* Whether two PVCs can share a pod: they have the same key and the same node affinity. */
 static bool go_together(const struct sharer *a, const struct sharer *b)
 {
     const json_t *left = dc_json_at(a->volume, "spec.nodeAffinity");
@@ -141,7 +151,10 @@ static struct sharer *next_waiting(const struct sharer *with, struct dc_key_item
     return NULL;
 }
 
-/* How long others may follow: their volumes are being made, or they have only just been created. */
+/*
+ * Returns for how long more PVCs can be expected, because they are new or are being
+ * provisioned.
+ */
 static uint64_t more_ms(const struct dc_claims *c, const struct sharer *with, uint64_t now_ms)
 {
     uint64_t begun_ms = now_ms - c->beginnings.last_ms;
@@ -153,8 +166,8 @@ static uint64_t more_ms(const struct dc_claims *c, const struct sharer *with, ui
             strcmp(x->alike, with->alike) == 0)
             return COMING_MS;
     }
-    if (dc_work_stats(c->work, c->reconciler).ready >
-        0) /* after a restart, all that wait for pods are there at once */
+    /* More PVCs are queued, as after a restart of the controller. */
+    if (dc_work_stats(c->work, c->reconciler).ready > 0)
         return BEGIN_MS;
     return c->beginnings.row > 1 && begun_ms < BEGIN_MS ? BEGIN_MS - begun_ms : 0;
 }
@@ -176,7 +189,7 @@ static uint64_t gather_ms(const struct dc_claims *c, const struct sharer *with, 
     return dc_shared_worker_gather_ms(&crowd);
 }
 
-/* Its volume is being made, and then it will want a pod. */
+/* Whether the PVC will be able to share a pod once its PV has been provisioned. */
 static bool is_coming(const struct dc_observation *s)
 {
     const struct dc_obs_hidden_claim *p = &s->observed.hidden;
@@ -194,7 +207,7 @@ static void note_coming(struct sharer *x, const struct dc_observation *s)
         x->coming_ms = since_ms;
 }
 
-/* How long the claim waits before it has a pod made. */
+/* Returns how long the PVC should wait before creating a pod. */
 static uint64_t wait_for_others(struct dc_claims *c, struct sharer *x,
                                 const struct dc_observation *s)
 {
@@ -253,9 +266,9 @@ void dc_worker_share_failed(struct dc_claims *c, const json_t *others)
     }
 }
 
-/* --- Who has one --- */
+/* --- PVCs that share a pod --- */
 
-/* Its fill is not over, and nobody has given it up. */
+/* Whether the PVC still exists, and its fill has not ended. */
 static bool is_busy(const struct dc_claims *c, const char *uid)
 {
     DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
@@ -269,7 +282,7 @@ static bool is_busy(const struct dc_claims *c, const char *uid)
            !dc_json_annotation(hidden, DC_NOTE_FAILED);
 }
 
-/* When the last claim of the pod was done with it; 0: none is. */
+/* Returns when a PVC last finished with the pod, or 0 if none has. */
 static uint64_t last_done_ms(const struct dc_claims *c, const json_t *pod)
 {
     uint64_t last_ms = 0;
@@ -284,7 +297,7 @@ static uint64_t last_done_ms(const struct dc_claims *c, const json_t *pod)
     return last_ms;
 }
 
-/* How long the pod stays that the claim has no use for. */
+/* Returns how long to keep a pod that only other PVCs still need. */
 static uint64_t keep_for_others(const struct dc_claims *c, struct sharer *x,
                                 const struct dc_observation *s, struct dc_report *report)
 {
@@ -310,8 +323,8 @@ static uint64_t keep_for_others(const struct dc_claims *c, struct sharer *x,
 }
 
 /*
- * It does not start, it has crashed, or slow sources keep the claim from its turn. Whose volume, image or source is
- * to blame shows when each has a pod of its own.
+ * It does not start, it has crashed, or slow sources keep the claim from its turn. Whose
+ * volume, image or source is to blame shows when each has a pod of its own.
  */
 static bool must_split(const struct dc_claims *c, struct sharer *x,
                        const struct dc_observation *s, struct dc_action *a)

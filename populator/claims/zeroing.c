@@ -16,7 +16,9 @@ static bool is_blank(const struct dc_observation *s)
     return dc_json_at(s->used, "spec.blank") != NULL;
 }
 
-/* A PV that existed before may contain anybody's data. Preallocation has to write every block. */
+/*
+ * A PV that existed before may contain anybody's data. Preallocation has to write every block.
+ */
 static bool can_exempt_tail(const struct dc_observation *s)
 {
     return s->observed.claim.block && !s->observed.hidden.reuses_volume &&
@@ -25,17 +27,20 @@ static bool can_exempt_tail(const struct dc_observation *s)
 }
 
 /*
- * Only the first attempt can rely on the zeros of a new volume. A call without an answer may have
- * begun one: the next call relies on them too, if it is bound to write the same bytes.
+ * Only the first try can rely on a new volume reading as zeros. A StartFill without a response
+ * may have begun writing, so its repetition relies on the zeros only if it must write the same
+ * bytes.
  *
- * The tail stays exempt in later attempts, unless an earlier one may have written a larger image.
+ * The space beyond the image stays exempt in later tries, unless an earlier one may have
+ * written a larger image.
  */
 struct dc_zeroing dc_take_zeroing(const struct dc_action_run *run)
 {
     const struct dc_observation *s = run->s;
     const bool is_unwritten = strcmp(run->entry->unwritten, dc_uid(s->hidden)) == 0;
     const char *validator = dc_json_text_or_empty(s->used, "validator");
-    const bool is_date = strstr(validator, " GMT"); /* which two versions may share */
+    /* Two versions can have the same Last-Modified date. */
+    const bool is_date = strstr(validator, " GMT");
     const bool is_constant = s->copied || is_blank(s);
     const bool has_clean_tail = is_unwritten || is_constant || validator[0];
 
@@ -48,7 +53,9 @@ struct dc_zeroing dc_take_zeroing(const struct dc_action_run *run)
     };
 }
 
-/* The time from the first report beyond the image to the end of the volume, or 0 if unknown. */
+/*
+ * Estimates the total time for zeroing the space after the image. Returns 0 if it is unknown.
+ */
 static uint64_t estimate_zeroing_ms(struct dc_fill_findings *f, uint64_t capacity,
                                     uint64_t now_ms)
 {

@@ -1,14 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/zeroing.h - which zeros a fill of a Block volume may skip, and how long the rest takes. */
+/*
+ * claims/zeroing.h - which zeros a fill of a Block volume may skip, and how long the rest
+ * takes.
+ */
 #pragma once
 #include "claims/apply.h"
 
 struct dc_zeroing {
     bool reads_as_zeros; /* No zeros need to be written. */
-    bool tail_is_exempt; /* None need to be written beyond the image. */
+    bool tail_is_exempt; /* The space beyond the image need not be zeroed. */
 };
 
-/* Call this once for each StartFill with a volume, which counts as written from then on. */
+/*
+ * Returns which zeros the fill may skip. Call it once for each StartFill with a volume, because
+ * the volume may count as written afterwards.
+ */
 struct dc_zeroing dc_take_zeroing(const struct dc_action_run *run);
 
 /* Adds one event for each attempt in which zeroing beyond the image takes over a minute. */

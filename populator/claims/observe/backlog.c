@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/backlog.c - notices backlogs and bursts of claims, and gives out turns afterwards. */
+/*
+ * observe/backlog.c - detects backlogs and bursts of PVCs, and schedules the postponed
+ * cleanups.
+ */
 #include "observe/backlog.h"
 
 #include "base/num.h"
@@ -57,7 +60,7 @@ uint64_t dc_backlog_defer(struct dc_backlog *backlog, struct dc_backlog_claim *c
                           uint64_t now_ms)
 {
     if (claim->tidy == DC_TIDY_UNASKED && dc_backlog_lasts(backlog, now_ms)) {
-        if (TAILQ_EMPTY(&backlog->untidy)) /* a backlog begins as zero */
+        if (TAILQ_EMPTY(&backlog->untidy)) /* A zeroed list head is not a valid TAILQ yet. */
             TAILQ_INIT(&backlog->untidy);
         TAILQ_INSERT_TAIL(&backlog->untidy, claim, link);
         claim->tidy = DC_TIDY_WAITS;
@@ -89,7 +92,7 @@ uint64_t dc_backlog_wait_ms(const struct dc_backlog *backlog, uint64_t now_ms)
 
 /* --- A burst --- */
 
-/* Fewer are no burden. */
+/* The number of PVCs that makes a burst. */
 #define MANY 8
 
 static bool is_over(const struct dc_burst *burst, uint64_t now_ms)

@@ -1,19 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * observe/backlog.h - many claims at once: what nobody waits for is put off.
+ * observe/backlog.h - postpones non-urgent API writes while many PVCs are being processed.
  *
- * A backlog: many claims wait for the cluster, which works them off one by one.
+ * In a backlog, many PVCs wait for Kubernetes, which handles them one at a time, so each of our
+ * writes delays them all. Temporary PVCs are therefore cleaned up after the backlog, a few at a
+ * time. PVCs that wait for a stuck driver make no progress, and do not count as a backlog.
  *
- * Each write of ours then delays all of them. So while the backlog lasts, what nobody waits for is left undone:
+ * In a burst, many PVCs are created or deleted together, and the API server is the bottleneck.
+ * Temporary PVCs are then deleted after the users' PVCs. New PVCs get our finalizer slightly
+ * later, because a write conflict makes the provisioner retry and emit two Events.
  *
- *     a claim is bound -> its hidden claim stays -> the backlog is over -> a few claims at a time are tidied up
- *
- * Claims that wait for a slow or broken driver are no backlog: nothing moves there. No clock of its own.
- *
- * A burst: many claims are created or deleted together.
- * The API server is the bottleneck. So the hidden claims and volumes of deleted claims go after all of these, for which
- * people wait. And claims that are created together are marked when others have written them, as a conflict makes
- * provisioners try again, with two Events each time.
+ * The caller supplies the time.
  */
 #pragma once
 #include <stdbool.h>
@@ -24,62 +21,74 @@
 
 /* --- A backlog --- */
 
-/* Fewer waiting claims are no burden. As many are tidied up at once, so that a new one does not queue behind all. */
+/*
+ * The number of waiting PVCs that makes a backlog. It also limits concurrent cleanups, so that
+ * a new PVC does not queue behind all of them.
+ */
 #define DC_BACKLOG_MANY 8u
-/* When none of them has moved on for so long, it is over. */
+/* A backlog ends when no PVC has made progress for this long. */
 #define DC_BACKLOG_PAUSE_MS 2000u
-/* Nothing is left undone for longer. */
+/* The longest time for which work is postponed. */
 #define DC_BACKLOG_MOST_MS 60000u
 
-/* Embedded by each claim. Zero-initialise. */
+/* The backlog state of one PVC. Initialise it with zeros. */
 struct dc_backlog_claim {
     enum { DC_TIDY_UNASKED, DC_TIDY_WAITS, DC_TIDY_RUNS } tidy;
-    uint64_t since_ms; /* when it began to wait for its turn to be tidied up */
+    uint64_t since_ms; /* When the PVC's cleanup was first postponed. */
     TAILQ_ENTRY(dc_backlog_claim) link;
-    enum dc_phase waits_in; /* DC_PHASE_NONE: it does not wait for the cluster */
+    enum dc_phase waits_in; /* DC_PHASE_NONE unless the PVC is waiting for Kubernetes. */
 };
 
-/* Zero-initialise. */
+/* Initialise this struct with zeros. */
 struct dc_backlog {
     TAILQ_HEAD(, dc_backlog_claim) untidy;
     unsigned waiting, tidying;
     uint64_t until_ms;
 };
 
-/* Whether the report says no more than that the claim is on its way to a volume, or to being bound. */
+/* Whether the report describes only a normal wait for provisioning or binding. */
 bool dc_backlog_is_routine(const struct dc_report *report);
 
-/* What the plan says of a claim. */
+/* Updates the backlog with the plan's latest report about a PVC. */
 void dc_backlog_note(struct dc_backlog *backlog, struct dc_backlog_claim *claim,
                      const struct dc_report *report, uint64_t now_ms);
 void dc_backlog_forget(struct dc_backlog *backlog, struct dc_backlog_claim *claim);
 bool dc_backlog_lasts(const struct dc_backlog *backlog, uint64_t now_ms);
 
-/* A bound claim is to be tidied up: how long that waits at most for dc_backlog_take(). 0: it does not. */
+/*
+ * Postpones the cleanup of a bound PVC during a backlog. Returns the longest time to wait for
+ * dc_backlog_take(), or 0 to clean up now.
+ */
 uint64_t dc_backlog_defer(struct dc_backlog *backlog, struct dc_backlog_claim *claim,
                           uint64_t now_ms);
-/* How long ago it was first told to wait; 0: it never was. */
+/* Returns the time since the PVC's cleanup was postponed, or 0 if it never was. */
 uint64_t dc_backlog_deferred_ms(const struct dc_backlog_claim *claim, uint64_t now_ms);
-/* The claim whose turn it is, until it is forgotten; NULL: none. */
+/*
+ * Returns the next PVC to clean up, or NULL. The PVC holds a cleanup slot until
+ * dc_backlog_forget().
+ */
 struct dc_backlog_claim *dc_backlog_take(struct dc_backlog *backlog, uint64_t now_ms);
-/* Milliseconds until dc_backlog_take() has one; UINT64_MAX: nothing is waiting for time. */
+/*
+ * Returns the time until dc_backlog_take() can return a PVC, or UINT64_MAX if no timer is
+ * needed.
+ */
 uint64_t dc_backlog_wait_ms(const struct dc_backlog *backlog, uint64_t now_ms);
 
 /* --- A burst --- */
 
-/* Without a claim for so long, it is over. */
+/* A burst ends when no PVC has arrived for this long. */
 #define DC_BURST_PAUSE_MS 1000u
 
-/* Zero-initialise. */
+/* Initialise this struct with zeros. */
 struct dc_burst {
-    uint64_t last_ms; /* when the last claim came */
-    unsigned row;     /* so many, each within a pause after the one before */
+    uint64_t last_ms; /* When the last PVC arrived. */
+    unsigned row;     /* The number of PVCs in the current burst. */
 };
 
 void dc_burst_note(struct dc_burst *burst, uint64_t now_ms);
 /*
- * Whether to wait, as it lasts, but no longer than most_ms. *since_ms: of this claim, 0 at first; since when it has
- * waited.
+ * Whether a PVC should wait for the burst to end, which it does for at most `most_ms`.
+ * `*since_ms` stores when that PVC began to wait, and must be 0 at first.
  */
 bool dc_burst_must_wait(const struct dc_burst *burst, uint64_t now_ms, uint64_t most_ms,
                         uint64_t *since_ms);

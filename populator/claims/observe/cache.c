@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/cache.c - finds the cached volume, its local copy and the spare that hold what the claim's own probe has found. */
+/*
+ * observe/cache.c - finds the cached volume, local copy or spare with the version that the
+ * PVC's probe has found.
+ */
 #include "observe/cache.h"
 
 #include <stdio.h>
@@ -14,9 +17,9 @@
 #include "observe/placement.h"
 #include "runtime/storage/traits.h"
 
-/* For room, or for the end of a cache claim of the same name. */
+/* How long a PVC waits for room in the cache, or for an old cache PVC to be deleted. */
 #define PATIENCE_MS 60000
-/* A source may be another one each time that it is asked. */
+/* How often a PVC requests a cached volume. Some sources report a new version every time. */
 #define ASKS_MAX 3u
 
 static const char *get_note(const json_t *object, const char *key)
@@ -41,7 +44,10 @@ void dc_observe_taken_spare(struct dc_view *view, struct dc_observation *s)
 
 /* --- The cached volume --- */
 
-/* For a Clone, what the probe is for an Import: each claim has to be allowed to read the origin itself. */
+/*
+ * Whether the Clone may read its source. Every PVC needs this permission, even if the data is
+ * cached.
+ */
 static bool may_clone(struct dc_view *view, const json_t *clone)
 {
     const struct dc_clone_wish wish = {
@@ -59,8 +65,8 @@ static bool lacks_platform(const json_t *source)
 }
 
 /*
- * The digest of an index stands for several images, of which a node takes that of its own architecture. "": the Import leaves it no
- * choice. NULL: the nodes differ.
+ * Returns the CPU architecture that the nodes would select from a multi-platform image: "" if
+ * it does not matter, or NULL if the nodes differ.
  */
 static const char *find_architecture(struct dc_view *view, const json_t *import)
 {
@@ -82,7 +88,10 @@ static const char *find_architecture(struct dc_view *view, const json_t *import)
     return found;
 }
 
-/* What has the right checksum is the same file at any mirror. */
+/*
+ * Returns a string that identifies the content in addition to its version. With a digest or
+ * checksum, it does not matter which mirror served the file.
+ */
 static const char *find_proof(const struct dc_probe_findings *p, const json_t *import)
 {
     return p->digest || dc_json_str(import, "spec.checksum") ? dc_text(p->digest)
@@ -107,7 +116,7 @@ static bool find_version(struct dc_view *view, const struct dc_entry *e,
             "images; set registry.platform.architecture";
         return false;
     }
-    /* Without an agent the source cannot be asked again. */
+    /* Without an agent, the source's version cannot be checked again. */
     return dc_choose_node(view, &any)[0] && e->probe.state == DC_PROBE_OK && e->probe.version &&
            dc_cache_hash_version(e->probe.version, find_proof(&e->probe, s->source),
                                  architecture, version);
@@ -145,8 +154,11 @@ static bool is_of_key(const struct dc_view *view, const json_t *claim, enum dc_c
            dc_cache_label_is(claim, DC_LABEL_CACHE_SHAPE, key->shape);
 }
 
-/* That of the claim's size. A device may be copied from a smaller one; a file system is made for its size, and so is its disk.
- * A Clone has its own origin for that. */
+/*
+ * Returns the cache PVC with the same version and size, or NULL. A Block import can also be
+ * copied from a smaller one. A file system and its disk image depend on the size, and a Clone
+ * can read its own source instead.
+ */
 static const json_t *find_cached(struct dc_view *view, const struct dc_observation *s)
 {
     const struct dc_obs_claim *u = &s->observed.claim;
@@ -196,7 +208,8 @@ static void observe_state(struct dc_view *view, const json_t *cached, struct dc_
     else if (dc_json_is_deleting(cached))
         await_since(view, get_time(cached, "metadata.deletionTimestamp"),
                     "its volume is being deleted", c);
-    else if (dc_cache_is_outdated(cached)) /* it is about to be deleted */
+    else if (dc_cache_is_outdated(cached))
+        /* The cache controller is about to delete this PVC. */
         await_since(view, dc_cache_time(cached, DC_NOTE_CACHE_USED), "the source has changed",
                     c);
     else if (dc_json_annotation(cached, DC_NOTE_CACHE_REASON))
@@ -215,7 +228,10 @@ static const json_t *get_volume(struct dc_view *view, const json_t *claim)
     return dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
 }
 
-/* A spare tells its next claim that a node has to expand it; a clone would not. */
+/*
+ * Rejects a cached volume that still needs expansion on a node. A spare passes that need on to
+ * its next PVC, but a clone would not.
+ */
 static void refuse_unexpanded(struct dc_view *view, const json_t *cached,
                               struct dc_obs_cache *c)
 {
@@ -226,7 +242,10 @@ static void refuse_unexpanded(struct dc_view *view, const json_t *cached,
     c->problem = "its volume is expanded only when a pod mounts it";
 }
 
-/* The cache's controller deletes it, too. */
+/*
+ * Rejects a cached volume that may belong to an earlier namespace with the same name. The cache
+ * controller deletes such volumes.
+ */
 static void refuse_inherited(struct dc_view *view, struct dc_observation *s)
 {
     struct dc_obs_cache *c = &s->observed.cache;
@@ -257,7 +276,10 @@ static void refuse_crowded(const struct dc_view *view, struct dc_observation *s)
 
 /* --- Spares --- */
 
-/* NULL: it cannot be taken. Our finalizer stays until nothing is left of its fill. */
+/*
+ * Returns the spare's PV, or NULL if it is not available. Our finalizer stays on a spare until
+ * its fill has been cleaned up.
+ */
 static const json_t *find_spare_volume(struct dc_view *view, const json_t *spare)
 {
     const json_t *volume;
@@ -277,7 +299,7 @@ static bool suits_namespace(const json_t *spare, const struct dc_observation *s)
            dc_cache_label_is(spare, DC_LABEL_CLAIM_NS, s->observed.claim.ns);
 }
 
-/* Without memory there are none. */
+/* Returns the PVs of the spares that match the PVC, or NULL if out of memory. */
 static const json_t *list_spares(struct dc_view *view, const struct dc_observation *s)
 {
     const json_t *claims = dc_cache_claims(view, s->cache.key.source), *claim;
@@ -294,7 +316,7 @@ static const json_t *list_spares(struct dc_view *view, const struct dc_observati
     return dc_view_hold(view, volumes);
 }
 
-/* --- The node, and its local copy --- */
+/* --- Node-local copies of a cached volume --- */
 
 static bool is_local(const json_t *volume)
 {
@@ -314,8 +336,10 @@ static bool can_copy(struct dc_view *view, const struct dc_observation *s, const
 }
 
 /*
- * "": no copy is of use. In a class that binds at once, a volume is made beside what it is made from, so copies spread the
- * volumes. In the others, each can be copied to its node, and a local copy pays only if the driver clones it.
+ * Returns the node that should have a local copy, or "" if a copy would not help. With
+ * Immediate binding, a clone is provisioned next to its source, so local copies spread the PVs
+ * over the nodes. With WaitForFirstConsumer, a local copy helps only if the driver can clone
+ * it.
  */
 static const char *choose_node(struct dc_view *view, struct dc_entry *e,
                                struct dc_observation *s)
@@ -345,7 +369,10 @@ static bool restores_in_any_zone(struct dc_view *view, const struct dc_observati
                         s->observed.class.provisioner);
 }
 
-/* Where there can be none, the first cached volume serves. */
+/*
+ * Switches to the local copy on the PVC's node. If there cannot be one, the primary cached
+ * volume is used.
+ */
 static void observe_local_copy(struct dc_view *view, struct dc_entry *e,
                                struct dc_observation *s)
 {
@@ -375,9 +402,12 @@ static void observe_local_copy(struct dc_view *view, struct dc_entry *e,
     s->cache.claim = copy;
 }
 
-/* --- What the claim is made from --- */
+/* --- The PVC's data source --- */
 
-/* As a Clone would say it. Only a copy writes the zeros behind a smaller volume. */
+/*
+ * Builds the spec of a Clone of the cached volume. A smaller volume must be copied, because
+ * only a copy zeroes the remaining space.
+ */
 static const json_t *describe_clone(struct dc_view *view, const struct dc_observation *s)
 {
     const json_t *cached = s->cache.claim;
@@ -403,7 +433,10 @@ static void observe_begun(struct dc_view *view, struct dc_observation *s, const 
               !dc_json_text_is(s->used, "clone.origin", dc_uid(cached));
 }
 
-/* It may have gone because the source has changed. */
+/*
+ * Requests a new probe if the cached volume has disappeared, because the source may have
+ * changed.
+ */
 static void check_freshness(const struct dc_view *view, struct dc_entry *e,
                             struct dc_observation *s)
 {
@@ -420,7 +453,7 @@ static void observe_wish(struct dc_view *view, struct dc_entry *e, struct dc_obs
     struct dc_obs_cache *c = &s->observed.cache;
     bool versioned = make_key(view, e, s);
 
-    /* As any Clone, which says what it waits for. */
+    /* Continue as an ordinary Clone, which reports why its source is unavailable. */
     if (c->of_clone && !c->own && !versioned)
         c->wanted = c->of_clone = false;
     c->stale = versioned && !c->of_clone && dc_probe_fresh_ms(&e->probe, view->now_ms) == 0;
@@ -448,7 +481,10 @@ static void observe_wish(struct dc_view *view, struct dc_entry *e, struct dc_obs
         s->cache.clone = describe_clone(view, s);
 }
 
-/* What went wrong with a local copy is not held against the first cached volume. */
+/*
+ * Resets the failure state when the PVC switches to another cached volume, so that errors of a
+ * local copy do not count against the primary one.
+ */
 static void follow_cached(struct dc_entry *e, const json_t *cached)
 {
     uint64_t tried = dc_hash_text(dc_uid(cached));
@@ -474,7 +510,7 @@ void dc_observe_cache(struct dc_view *view, struct dc_entry *e, struct dc_observ
     if (c->own) {
         c->is_spare = dc_cache_role_of(s->claim, view->config->volumes_ns) == DC_CACHE_SPARE;
         s->observed.claim.selector = false;
-        /* A local copy is for its node, in any class. */
+        /* A local copy must be provisioned on its node, whatever the binding mode. */
         s->observed.class.wait_for_consumer |=
             dc_json_label(s->claim, DC_LABEL_COPY_OF) != NULL;
         c->admitted = dc_json_annotation(s->claim, DC_NOTE_CACHE_ADMITTED) != NULL;
@@ -486,14 +522,17 @@ void dc_observe_cache(struct dc_view *view, struct dc_entry *e, struct dc_observ
         observe_wish(view, e, s);
     if (!c->own && s->cache.claim)
         follow_cached(e, s->cache.claim);
-    /* As of any Clone, nothing is given after a permission is withdrawn. */
+    /* Like any Clone, the PVC gets no data once its permission has been revoked. */
     if (cached && c->of_clone && s->source && !may_clone(view, s->source)) {
         c->offered = false;
         c->gone = true;
     }
 }
 
-/* Claims that come together begin to look at different spares. */
+/*
+ * The search starts at a hash of the PVC's UID, so that concurrent PVCs tend to choose
+ * different spares.
+ */
 void dc_observe_spares(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
 {
     struct dc_observed *o = &s->observed;

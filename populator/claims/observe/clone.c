@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * observe/clone.c - observes what a Clone names, and the hidden claim that is copied from.
+ * observe/clone.c - observes the source of a Clone, and the PVC that a copy reads from.
  *
- * Whose data a hidden object has is noted where the object is made. Those of release 0.1, which noted it on snapshots alone,
- * are traced back by what they were made from: a snapshot of ours, or the source's own volume.
+ * Each temporary object has an annotation with the UID of its data's origin. Version 0.1
+ * annotated only snapshots, so its other objects are traced back through the snapshot or PV
+ * that they were created from.
  */
 #include "observe/clone.h"
 
@@ -70,14 +71,14 @@ const char *dc_copy_source_node(struct dc_view *view, const struct dc_observed *
     return dc_choose_node(view, &needs);
 }
 
-/* --- Whose data a hidden object has --- */
+/* --- Tracing the origin of a temporary object --- */
 
 static void set_uid(char ret[DC_UID_SIZE], const char *uid)
 {
     (void)snprintf(ret, DC_UID_SIZE, "%s", uid ? uid : "");
 }
 
-/* Of a claim that was made from a snapshot of ours. */
+/* Finds the origin of a PVC that was restored from one of our snapshots. */
 static void trace_snapshot(struct dc_view *view, const json_t *claim, char ret[DC_UID_SIZE])
 {
     const char *name = dc_json_str(claim, "spec.dataSource.name");
@@ -98,7 +99,10 @@ void dc_copy_source_origin(struct dc_view *view, const json_t *copy_source,
         trace_snapshot(view, copy_source, ret);
 }
 
-/* Of the PersistentVolume that is copied: the source's own, a second one of that, or one from a snapshot. */
+/*
+ * Finds the origin of the PV that is being copied, which is the source's own PV, an alias of
+ * it, or a restored snapshot.
+ */
 static void trace_volume(struct dc_view *view, const char *name, char ret[DC_UID_SIZE])
 {
     const json_t *v = dc_view_get(view, DC_KUBE_PV, NULL, name);
@@ -128,7 +132,7 @@ void dc_hidden_claim_origin(struct dc_view *view, const struct dc_observation *s
         trace_volume(view, s->observed.hidden.copied, ret);
 }
 
-/* --- What a Clone names --- */
+/* --- The source of a Clone --- */
 
 #define MANAGED_BY    "snapshot.storage.kubernetes.io/managed-by"
 #define DEFAULT_CLASS "snapshot.storage.kubernetes.io/is-default-class"
@@ -140,7 +144,7 @@ static bool is_default(const json_t *class)
     return note && strcmp(note, "true") == 0;
 }
 
-/* deletionPolicy and labels are nothing to our snapshots. */
+/* Compares two VolumeSnapshotClasses. Only their parameters affect our snapshots. */
 static bool is_alike(const json_t *a, const json_t *b)
 {
     json_t *of_a = json_object_get(a, "parameters"), *of_b = json_object_get(b, "parameters");
@@ -149,7 +153,10 @@ static bool is_alike(const json_t *a, const json_t *b)
            json_equal(of_a, of_b);
 }
 
-/* What an administrator has chosen for the storage class of the source. NULL: none, or one that its driver cannot use. */
+/*
+ * Returns the VolumeSnapshotClass in the PVC's StorageProfile, or NULL if none is set or it
+ * belongs to another driver.
+ */
 static const json_t *find_class_of_profile(struct dc_view *view, const char *driver,
                                            const json_t *claim)
 {
@@ -163,8 +170,8 @@ static const json_t *find_class_of_profile(struct dc_view *view, const char *dri
 }
 
 /*
- * That of the StorageProfile, else the driver's default one, else the first by name where the choice makes no
- * difference. "": s->classless says why there is none.
+ * Chooses a VolumeSnapshotClass: the StorageProfile's, else the driver's default, else the
+ * first by name if all are equivalent. Otherwise returns "", with the reason in `s->classless`.
  */
 static const char *class_of(struct dc_view *view, const char *driver, struct dc_observation *s)
 {
@@ -235,7 +242,10 @@ static void observe_snapshot(struct dc_view *view, struct dc_observation *s,
     const json_t *v =
         content ? dc_view_get(view, DC_KUBE_SNAPSHOTCONTENT, NULL, content) : NULL;
 
-    /* Both must name each other, or one could have another namespace's content. */
+    /*
+     * The content must reference the snapshot too, or a user could read another namespace's
+     * data.
+     */
     if (v && !dc_json_text_is(v, "spec.volumeSnapshotRef.uid",
                               dc_json_text_or_empty(s->origin, "metadata.uid")))
         v = NULL;
@@ -257,8 +267,8 @@ static const char *user_node(struct dc_observation *s, const char *node)
 }
 
 /*
- * Whether the Clone is the one of a DataVolume, or of a claim with CDI's annotations: by the name in the claim's
- * dataSourceRef, which cannot be changed and ends in a UID.
+ * Whether the Clone was generated for a DataVolume or for a PVC with CDI's annotations. This is
+ * decided by its name, which ends in a UID and is immutable in the PVC's dataSourceRef.
  */
 static bool is_of_cdi(const char *clone)
 {
@@ -275,8 +285,8 @@ static bool is_of_cdi(const char *clone)
 }
 
 /*
- * Who has a claim's volume: what an agent reads must not be written meanwhile. A node that has it without a pod may not
- * have flushed it yet.
+ * Describes the pod or node that is using the source PVC, or returns "". A node with an
+ * attachment but no pod counts as a writer, because it may not have flushed its data.
  */
 static const char *find_user(struct dc_view *view, struct dc_observation *s, bool *ret_writes)
 {
@@ -344,9 +354,12 @@ static void observe_origin(struct dc_view *view, struct dc_observation *s, const
     o->snapshots_known = dc_view_has_kind(view, DC_KUBE_SNAPSHOT);
     o->grants_known = dc_view_has_kind(view, DC_KUBE_REFERENCEGRANT);
     observe_grant(view, s, o);
-    /* With a hidden claim it was allowed then, and is looked at to see whether the hidden claim has its data. */
+    /*
+     * Without permission, do not read the source. The exception is an existing temporary PVC,
+     * which had permission once and must be compared with the source.
+     */
     if (!o->granted && !s->hidden)
-        return; /* nothing of it is looked at */
+        return;
     s->origin = dc_view_get(view, o->snapshot ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC, o->ns, o->name);
     o->uid = dc_json_text_or_empty(s->origin, "metadata.uid");
     o->exists = s->origin && !dc_json_is_deleting(s->origin);
@@ -360,7 +373,7 @@ static void observe_origin(struct dc_view *view, struct dc_observation *s, const
     o->on_selected =
         is_on(view, s->origin_volume, o->snapshot, s->observed.claim.selected_node);
     o->node = s->origin_volume ? dc_clone_node(view, s->origin_volume, o->snapshot) : "";
-    /* Between the drivers of different agents, worker pods copy. */
+    /* If the two drivers are served by different agents, worker pods must copy. */
     o->direct = strcmp(dc_bundle_of(view, o->driver),
                        dc_bundle_of(view, s->observed.class.provisioner)) == 0 &&
                 dc_is_direct(s->observer, view, o->driver,
@@ -370,8 +383,9 @@ static void observe_origin(struct dc_view *view, struct dc_observation *s, const
 }
 
 /*
- * The source's volume under a second name. One whose claim is gone may be held by a node still, where
- * a pod of the source's owner has taken the volume over: then that one uses it.
+ * Observes the alias PV, a second PV for the source's storage. If the alias is still attached
+ * after its PVC has gone, a user's pod may have taken over the attachment, so the source counts
+ * as in use.
  */
 static void observe_second_volume(struct dc_view *view, const struct dc_entry *e,
                                   struct dc_observation *s)
@@ -398,12 +412,18 @@ static void observe_second_volume(struct dc_view *view, const struct dc_entry *e
     t->second_volume_of = dc_second_volume_of(v);
     t->half = !s->copy_source;
     t->exists = true;
-    /* The volume is deleted first, and stays until its PVC is deleted too. A Released one is never bound again. */
+    /*
+     * An alias PV that is terminating or Released can never be bound again, so it must be
+     * replaced.
+     */
     t->other = (dc_json_is_deleting(v) || dc_json_text_is(v, "status.phase", "Released")) &&
                !t->deleting;
 }
 
-/* A second PersistentVolume and its claim are both made by us. */
+/*
+ * Observes the PV of the copy source. An alias PV never counts as foreign, because Decant
+ * creates it.
+ */
 static void observe_copy_volume(struct dc_view *view, struct dc_observation *s)
 {
     struct dc_obs_copy_source *t = &s->observed.copy_source;
@@ -444,7 +464,10 @@ static void observe_copy_source(struct dc_view *view, const struct dc_entry *e,
         t->other = strcmp(of, s->observed.origin.uid) != 0;
 }
 
-/* What a pod needs to read the source safely. */
+/*
+ * Observes what a worker pod needs to read the source safely: journal replay, and a clone of
+ * the device.
+ */
 static void observe_reading(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
 {
     struct dc_obs_origin *o = &s->observed.origin;
@@ -466,7 +489,10 @@ static void observe_reading(struct dc_view *view, struct dc_entry *e, struct dc_
         t->problem = dc_device_clone_problem(&device);
 }
 
-/* The claim that the Clone names, or that its snapshot was taken of. NULL: there is none any more. */
+/*
+ * Returns the PVC that the Clone references, or from which its snapshot was taken. Returns NULL
+ * if that PVC is gone.
+ */
 static const json_t *find_source_claim(struct dc_view *view, const struct dc_observation *s)
 {
     if (!s->observed.origin.snapshot)
@@ -481,7 +507,10 @@ static const json_t *find_source_claim(struct dc_view *view, const struct dc_obs
     return handle && dc_json_text_is(volume, "spec.csi.volumeHandle", handle) ? claim : NULL;
 }
 
-/* Without the source's claim: as much as a driver can have added that rounds up to whole GiB, or MiB. */
+/*
+ * Returns how many bytes the driver added to the source's request. If the source PVC is gone,
+ * assumes the most that rounding up to a GiB or MiB can add.
+ */
 static uint64_t find_rounding(const json_t *source_claim, uint64_t bytes)
 {
     uint64_t asked = dc_json_quantity(source_claim, "spec.resources.requests.storage");
@@ -493,7 +522,7 @@ static uint64_t find_rounding(const json_t *source_claim, uint64_t bytes)
     return bytes % DC_MIB == 0 ? DC_MIB - 1 : 0;
 }
 
-/* No volume is made smaller than the snapshot that it is restored from. */
+/* A restored volume must be at least as large as its snapshot. */
 static void observe_size(const json_t *source_claim, struct dc_observation *s)
 {
     struct dc_obs_origin *o = &s->observed.origin;
@@ -503,7 +532,10 @@ static void observe_size(const json_t *source_claim, struct dc_observation *s)
     o->rounding_bytes = find_rounding(source_claim, o->bytes);
 }
 
-/* What the driver would make of the source, as far as the source's claim tells. */
+/*
+ * Determines whether a clone by the driver would differ in file system, encryption keys or
+ * metadata.
+ */
 static void observe_traits(struct dc_view *view, const json_t *source_claim,
                            struct dc_observation *s)
 {
@@ -548,7 +580,9 @@ static void observe_topology(struct dc_view *view, struct dc_observation *s)
     o->outside_class = true;
 }
 
-/* So that one snapshot finds all who wait for one. */
+/*
+ * Records in the entry which source it needs a snapshot of, so that waiting PVCs can share one.
+ */
 static void note_origin(struct dc_entry *e, const struct dc_observation *s)
 {
     const struct dc_obs_origin *o = &s->observed.origin;
@@ -563,7 +597,10 @@ static void note_origin(struct dc_entry *e, const struct dc_observation *s)
                    waits ? dc_json_text_or_empty(s->origin, "metadata.uid") : "");
 }
 
-/* The provisioner makes no volume from a snapshot that is being deleted, and that stays as long as a claim waits for it. */
+/*
+ * Whether the dataSource of the unbound temporary PVC is gone or terminating. The provisioner
+ * does not restore a terminating snapshot, and that snapshot remains while a PVC references it.
+ */
 static bool is_snapshot_gone(struct dc_view *view, const struct dc_observation *s)
 {
     const char *name = dc_json_str(s->hidden, "spec.dataSource.name");
@@ -575,7 +612,8 @@ static bool is_snapshot_gone(struct dc_view *view, const struct dc_observation *
 
     if (!name || s->observed.hidden.volume_name[0] || !dc_view_has_kind(view, kind))
         return false;
-    if (of_claim && !s->observed.origin.exists) /* the second volume does not keep its data */
+    /* An alias PV does not keep the data of a deleted source alive. */
+    if (of_claim && !s->observed.origin.exists)
         return true;
     const json_t *snapshot = dc_view_get(view, kind, ns ? ns : view->config->volumes_ns, name);
     return !snapshot || dc_json_is_deleting(snapshot);

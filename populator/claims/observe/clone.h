@@ -1,31 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/clone.h - a Clone as the plan sees it: what it names, who uses that, and what is copied from. */
+/*
+ * observe/clone.h - observes the source of a Clone, its users, and the PVC that a copy reads
+ * from.
+ */
 #pragma once
 #include "agents/device_clone.h"
 #include "observe/observation.h"
 
-enum dc_strategy dc_strategy_of(const char *name); /* of anything else: DC_STRATEGY_NONE */
+/* Returns DC_STRATEGY_NONE for an unknown name. */
+enum dc_strategy dc_strategy_of(const char *name);
 const char *dc_strategy_name(enum dc_strategy strategy);
 
-/* Everything about a Clone in *s. */
+/* Fills in all parts of the observation that concern a Clone. */
 void dc_observe_clone(struct dc_view *view, struct dc_entry *e, struct dc_observation *s);
 
 /*
- * The UID of the claim or snapshot whose data a hidden object has: a temporary source volume; the hidden claim of a Clone.
- * "" when it cannot be told any more.
+ * These return the UID of the user's PVC or VolumeSnapshot whose data a copy source or a
+ * temporary PVC contains, or "" if that is unknown.
  */
 void dc_copy_source_origin(struct dc_view *view, const json_t *copy_source,
                            char ret[DC_UID_SIZE]);
 void dc_hidden_claim_origin(struct dc_view *view, const struct dc_observation *s,
                             char ret[DC_UID_SIZE]);
 
-/* The one node whose name says where a volume is, by its affinity; "": any may do. */
+/*
+ * Returns a node that can reach the PV or VolumeSnapshotContent, or "" if it is not tied to
+ * known nodes.
+ */
 const char *dc_clone_node(struct dc_view *view, const json_t *origin_volume, bool snapshot);
 
-/* The device clone of a Clone which is copied; without a claim where that is not read by a second PersistentVolume. */
+/*
+ * Describes the driver's clone of the block device that a copy reads. `claim` is NULL in the
+ * result unless the source is read through an alias PV.
+ */
 struct dc_device_clone_spec dc_device_clone_of_copy(struct dc_view *view,
                                                     const struct dc_observation *s);
 
-/* For a temporary source volume: the node that was asked for, or that of the snapshot; some node if the class waits for a consumer. "": any. */
+/*
+ * Returns the node for a scratch volume: `asked` if it is set, else the snapshot's node, else
+ * any suitable node if the StorageClass uses WaitForFirstConsumer, else "".
+ */
 const char *dc_copy_source_node(struct dc_view *view, const struct dc_observed *o,
                                 const char *asked);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/entry.c - sets and frees what an entry remembers. */
+/* observe/entry.c - updates and frees the in-memory state of a PVC or Import. */
 #include "observe/entry.h"
 
 #include <assert.h>
@@ -61,7 +61,10 @@ bool dc_probe_copy(struct dc_probe_findings *to, const struct dc_probe_findings 
     return true;
 }
 
-/* No answer is newer than its listing is long. */
+/*
+ * A slow listing stays valid for as long as it took, because repeating it could not give a
+ * fresher result.
+ */
 uint64_t dc_probe_fresh_ms(const struct dc_probe_findings *p, uint64_t now_ms)
 {
     const uint64_t until_ms =
@@ -122,7 +125,7 @@ void dc_fill_take_checkpoint(struct dc_fill_findings *f, const char *text)
         return;
     copy = strdup(text);
     if (!copy)
-        return; /* the last one is as good */
+        return; /* The previous checkpoint is still valid. */
     free(f->checkpoint);
     f->checkpoint = copy;
     f->unsaved = true;
@@ -139,7 +142,7 @@ void dc_fill_drop_checkpoint(struct dc_fill_findings *f)
 void dc_fill_renew(struct dc_fill_findings *f, const char *hidden_uid, int64_t generation)
 {
     bool same = strcmp(f->hidden_uid, hidden_uid) == 0;
-    /* One that was replaced while it ran has not failed. */
+    /* A try that was superseded while running does not count as a failure. */
     bool failed = f->state != DC_FILL_RUNNING;
     unsigned idle = same ? dc_fill_idle(f, hidden_uid, generation) + failed : 0;
     uint64_t reached = same ? DC_MAX(f->reached, f->durable_bytes) : 0;

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * observe/entry.h - what the controller keeps in memory about one claim, or one Import.
+ * observe/entry.h - the controller's in-memory state for one PVC or Import.
  *
- * Nothing here is needed to be right: a new controller starts with empty entries, and comes to the same end from the
- * objects in the cluster and from what the agents report.
+ * Correctness does not depend on this state. A restarted controller begins with empty entries,
+ * and reaches the same result from the API objects and the agents' reports. Strings of type
+ * `char *` are owned by the entry, and may be NULL.
  */
 #pragma once
 #include <stdbool.h>
@@ -13,36 +14,38 @@
 #include "observe/backlog.h"
 #include "observe/findings.h"
 
-/* The action that was begun last. */
+/* The most recently started action. */
 struct dc_last_action {
     enum dc_action_kind kind;
     enum dc_phase phase;
-    uint64_t basis; /* a hash of what it was begun for: a further step needs the same */
-    bool discards, by_pod, later; /* as in struct dc_action */
-    bool single_request;          /* StartFill was sent with single_request_url */
-    unsigned handover_failures;   /* calls in a row that did not record the handover */
-    enum dc_action_kind refused;  /* it, or one that is tried again after it */
-    char *refusal;                /* a text: why the API server refuses that */
-    char *rejected;               /* a text: the node that had no volume for the hidden claim */
-    char *refused_by;             /* a text: the class for which that is left to a pod */
-    char *export_node;            /* a text: where the export is that it ends */
-    char *release_on;             /* a text: the agent on this node is to forget the fill */
-    char *release_by;             /* a text: the bundle of that agent */
-    json_t *others;               /* the hidden claims for which the pod is made, too */
-    json_t *reader;               /* {certificate, key, ca} for a copy from another node */
+    /* A hash of the action's inputs. The next step runs only if they are unchanged. */
+    uint64_t basis;
+    bool discards, by_pod, later; /* Copied from struct dc_action. */
+    bool single_request;          /* StartFill was sent with a one-time URL. */
+    unsigned handover_failures;   /* Consecutive failures to record the handover. */
+    enum dc_action_kind refused;  /* The last action that the API server rejected. */
+    char *refusal;                /* The error message of the rejected action. */
+    char *rejected;               /* The node on which no volume could be provisioned. */
+    char *refused_by;             /* The StorageClass whose driver rejected the agent. */
+    char *export_node;            /* The node that was told to stop serving the source. */
+    char *release_on;             /* The node whose agent should forget the fill. */
+    char *release_by;             /* The bundle of the agent on `release_on`. */
+    json_t *others;               /* The other temporary PVCs that share the new worker pod. */
+    json_t *reader;               /* The {certificate, key, ca} for a copy from another node. */
 };
 
-/* So many sources are probed at a time: see claims/probe.h. */
+/* Whether an entry has one of the limited probe slots. See claims/probe.h. */
 enum dc_probe_turn { DC_TURN_NONE, DC_TURN_AWAITED, DC_TURN_GIVEN };
 
 struct dc_entry {
     char uid[DC_UID_SIZE];
-    bool import;     /* of an Import alone: the names are its own, and there is no claim */
-    bool by_pod;     /* agents could not fill a volume for it */
-    char *ns, *name; /* of the claim; NULL until it was seen */
+    bool import;     /* The entry belongs to an Import instead of a PVC. */
+    bool by_pod;     /* Direct mode has failed, so a worker pod must write the volume. */
+    char *ns, *name; /* NULL until the PVC or Import has been observed. */
     char *source_name;
-    char fill_id[DC_UID_SIZE]; /* of the last hidden claim: what agents call the fill */
-    /* The findings hold for this source, and this value of the claim's annotation "retry". */
+    /* The UID of the last temporary PVC, which agents use as the fill's ID. */
+    char fill_id[DC_UID_SIZE];
+    /* The source and retry annotation for which the stored results are valid. */
     char source_uid[DC_UID_SIZE];
     int64_t source_generation;
     uint64_t retry_hash;
@@ -50,68 +53,86 @@ struct dc_entry {
 
     struct dc_probe_findings probe;
     enum dc_probe_turn probe_turn;
-    uint32_t probe_deadline_ms; /* from dc_probes_choose_deadline() in this turn, or 0 */
+    uint32_t probe_deadline_ms; /* The timeout of the running probe, or 0. */
     TAILQ_ENTRY(dc_entry) probe_link;
-    struct {               /* see claims/listings.h */
-        uint64_t begun_ms; /* of its own, which others may wait for; 0: there is none */
+    /* A file listing that several entries share. See claims/listings.h. */
+    struct {
+        uint64_t begun_ms; /* When this entry's own listing started, or 0. */
         LIST_HEAD(, dc_entry) followers;
-        const struct dc_entry *leader; /* whose it waits for; NULL: nobody's */
+        /* The entry whose listing this one waits for, or NULL. */
+        const struct dc_entry *leader;
         LIST_ENTRY(dc_entry) link;
     } listing;
-    uint64_t share_until_ms; /* how long it may use the probe of its Import; 0: not asked yet */
+    /* Until when the PVC may reuse its Import's probe. 0 before the first request. */
+    uint64_t share_until_ms;
     struct dc_secrets_findings secrets;
     struct dc_secret_poll secret_poll;
     struct dc_fill_findings fill;
     struct dc_worker_findings worker;
-    char unwritten[DC_UID_SIZE]; /* a hidden claim of this process that no fill has had */
+    /*
+     * The UID of a temporary PVC that this process created, and that no fill has written yet.
+     */
+    char unwritten[DC_UID_SIZE];
 
-    /* Of a Clone. */
+    /* The temporary snapshot of a Clone. */
     struct {
-        char name[DC_SHARED_SNAPSHOT_NAME_SIZE]; /* our snapshot for it; "": none known */
-        uint64_t promised_ms; /* when another PVC began to create it for this one too, or 0 */
-        bool seen;            /* it has existed */
-        bool watched; /* this process asked for it, and knows who used the source since */
-        bool spoilt;  /* at_rest, and something could write to the source meanwhile */
+        char name[DC_SHARED_SNAPSHOT_NAME_SIZE]; /* "" if no snapshot is known. */
+        /* When another PVC began to create the snapshot on this PVC's behalf, or 0. */
+        uint64_t promised_ms;
+        bool seen; /* The snapshot existed at the last reconcile. */
+        /* This process requested the snapshot, and has watched the source's users since. */
+        bool watched;
+        /* The source had to be idle, but may have been written during the snapshot. */
+        bool spoilt;
     } snapshot;
-    char origin[DC_UID_SIZE]; /* UID of the source whose snapshot it waits for, or "" */
+    /* The UID of the source that this PVC needs a snapshot of, or "". */
+    char origin[DC_UID_SIZE];
     struct dc_fallback_findings fallback;
-    bool at_rest;       /* it takes its origin only while nothing writes to it */
-    bool skips_journal; /* a pod has found what is copied mounted without its journal */
+    bool at_rest;       /* The source may be cloned only while nothing can write to it. */
+    bool skips_journal; /* A worker pod found the source mounted without a journal replay. */
 
     struct {
-        unsigned asks;    /* for a cached volume */
-        bool stays;       /* it has found no spare, and gets its volume from a local copy */
-        uint64_t seen_ms; /* when there last was one */
-        uint64_t tried;   /* hash of the UID of the cached volume that the trouble is with */
+        unsigned asks;    /* How often the PVC has requested a cached volume. */
+        bool stays;       /* The PVC found no spare, and is committed to a node-local copy. */
+        uint64_t seen_ms; /* When a cached volume was last seen. */
+        uint64_t tried;   /* A hash of the UID of the cache PVC that `trouble` refers to. */
         struct dc_cache_trouble trouble;
     } cache;
 
     unsigned restarts, rejections;
     uint64_t discarded_ms, rejected_ms;
-    json_t *rejected;     /* nodes of our choice, and how often no volume could be made there */
-    json_t *replaced;     /* The UID of each temporary PVC that kept failing -> its node. */
-    uint64_t placing_ms;  /* since when a node is being chosen for its volume; 0: none is */
-    uint64_t unheld_ms;   /* since when no hidden claim names the returned volume, or 0 */
-    uint64_t settle_ms;   /* since when success waits to be shown; 0: it does not */
-    uint64_t yield_ms;    /* since when it waits for a burst to end; 0: it does not */
-    uint64_t deleting_ms; /* since when the claim is seen to be deleting; 0: it is not */
-    uint64_t offered_ms;  /* since when our attachment waits to be taken over, or 0 */
+    json_t *rejected; /* Maps each node that we chose to its number of provisioning failures. */
+    json_t *replaced; /* Maps the UID of each temporary PVC that kept failing to its node. */
+    uint64_t placing_ms; /* When the search for a node began, or 0. */
+    uint64_t unheld_ms;  /* Since when no temporary PVC has referenced the returned PV, or 0. */
+    uint64_t settle_ms;  /* When the PVC began to wait for its final status update, or 0. */
+    uint64_t yield_ms;   /* When the PVC began to wait for the end of a burst, or 0. */
+    uint64_t deleting_ms; /* When the PVC was first seen terminating, or 0. */
+    /* Since when our attachment has waited for Kubernetes to take it over, or 0. */
+    uint64_t offered_ms;
     struct dc_stall stall;
-    uint64_t holds_node_ms; /* since when its selected node waits for the volume, or 0 */
-    bool awaits_zone;       /* its volume needs a node in an empty zone */
+    /* Since when the PVC's selected node has waited for the volume, or 0. */
+    uint64_t holds_node_ms;
+    bool awaits_zone; /* The PV is in a zone that has no ready node. */
     struct dc_backlog_claim backlog;
-    char upload_uid[DC_UID_SIZE]; /* of the Upload that people are told to send to; "": none */
+    /* The UID of the Upload whose status this PVC updates, or "". */
+    char upload_uid[DC_UID_SIZE];
 };
 
-/* Frees what it holds. Its fill has left its stream. */
+/* Frees the entry's members. Call dc_fill_stream_leave() first. */
 void dc_entry_done(struct dc_entry *e);
 
-/* Remember the names of the claim and its source. False: out of memory. */
+/* Stores the names of the PVC and its source. Returns false if out of memory. */
 bool dc_entry_learn(struct dc_entry *e, const char *ns, const char *name, const char *source);
-/* Forget what was found out about the source, unless source and retry are still the same. */
+/* Discards the stored results if the source or the retry annotation has changed. */
 void dc_entry_rebase(struct dc_entry *e, const json_t *source, const char *retry);
-/* No volume could be made for node. Out of memory: the node is tried again. */
+/*
+ * Records that provisioning failed on `node`. If memory runs out, the node may be tried again.
+ */
 void dc_entry_reject(struct dc_entry *e, const char *node, uint64_t now_ms);
-/* Remembers an attempt that kept failing. Out of memory: its node is tried again. */
+/*
+ * Records an attempt that kept failing on `node`. If memory runs out, the node may be tried
+ * again.
+ */
 void dc_entry_note_replacement(struct dc_entry *e, const char *hidden_uid, const char *node);
 bool dc_entry_has_failed_on(const struct dc_entry *e, const char *node);

@@ -3,12 +3,18 @@
 #pragma once
 #include <stdbool.h>
 
-/* Texts are NULL when empty, to save memory with thousands of PVCs. Longer ones are cut. */
+/*
+ * The size limit of an entry's strings. Empty ones are stored as NULL, to save memory with
+ * thousands of PVCs.
+ */
 #define DC_TEXT_SIZE 640
-/* Keep a copy of value. False: out of memory, and then there is none. */
+/*
+ * Replaces `*text` with a copy of `value`, truncated if necessary. If out of memory, sets it to
+ * NULL and returns false.
+ */
 bool dc_text_set(char **text, const char *value);
 
-/* As everybody reads it; "": there is none. Borrowed. */
+/* Returns `text`, or "" if it is NULL. */
 static inline const char *dc_text(const char *text)
 {
     return text ? text : "";

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * observe/fallback.c - observes what plan/plan_fallback.c decides on.
+ * observe/fallback.c - collects the facts for plan/plan_fallback.c.
  *
- * Refusals and times are in memory alone: a new controller goes on with the hidden claim that it finds, and without one asks
- * the driver again.
+ * Refusals and timers are kept only in memory. A restarted controller continues with the
+ * existing temporary PVC, or tries the driver again if there is none.
  */
 #include "observe/fallback.h"
 
@@ -16,9 +16,9 @@
 #include "base/num.h"
 #include "runtime/storage/drivers.h"
 
-/* --- What is waited for --- */
+/* --- Waiting for the driver --- */
 
-/* The time begins again with the first failure. */
+/* Tracks the start of a wait. The timer restarts at the first failure. */
 static void time_wait(struct dc_fallback_findings *f, const json_t *object, const char *step,
                       struct dc_observed *o)
 {
@@ -34,7 +34,10 @@ static void time_wait(struct dc_fallback_findings *f, const json_t *object, cons
     w->since_ms = f->since_ms;
 }
 
-/* reason: of the Events by which a sidecar tells that it has failed. */
+/*
+ * Observes a wait for a PVC. `reason` is the Event reason with which the CSI sidecar reports
+ * failures.
+ */
 static void wait_for_claim(struct dc_view *view, struct dc_entry *e, const json_t *claim,
                            const char *reason, struct dc_observed *o)
 {
@@ -77,11 +80,11 @@ static void observe_wait(struct dc_view *view, struct dc_entry *e, struct dc_obs
     }
 }
 
-/* --- The class of a temporary volume --- */
+/* --- The StorageClass of a scratch volume --- */
 
 /*
- * Some drivers restore a snapshot only into its own pool. Where the source's class is not known or
- * cannot be used, each usable class gets a turn, and the first one another.
+ * Some drivers restore a snapshot only into its own pool. If the source's StorageClass is
+ * unknown or unusable, try each usable class in turn, and finally the first one again.
  */
 static void observe_class(struct dc_view *view, const struct dc_fallback_findings *f,
                           const json_t *source_claim, struct dc_observation *s)

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * observe/fillers.c - observes the worker pod of a claim, and where an agent could fill or copy.
+ * observe/fillers.c - observes a PVC's worker pod, and the nodes on which an agent could write
+ * or copy.
  *
- * Two pods are seen as one, which is as well as the worse of them.
+ * If a copy uses two pods, the plan sees a single pod with the worse of their states.
  */
 #include "observe/fillers.h"
 
@@ -26,7 +27,10 @@ static void set_reason(struct dc_observation *s, const char *reason, const char 
     s->observed.worker.message = s->why;
 }
 
-/* From the first look at a pod that goes its grace is counted. */
+/*
+ * Returns when a terminating pod's grace period ends, counted from when it was first seen
+ * terminating.
+ */
 static uint64_t overdue_ms(const json_t *pod, uint64_t now_ms, struct dc_worker_findings *m)
 {
     const uint64_t uid = dc_hash_text(dc_uid(pod));
@@ -39,9 +43,9 @@ static uint64_t overdue_ms(const json_t *pod, uint64_t now_ms, struct dc_worker_
     return m->overdue_ms;
 }
 
-/* --- One pod for several claims --- */
+/* --- Shared worker pods --- */
 
-/* The pod of a claim's own name is found by that. */
+/* Indexes a shared pod by the UIDs of its PVCs, except the PVC that the pod is named after. */
 static void add_member_keys(const json_t *pod, struct dc_keys *ret)
 {
     const char *first;
@@ -63,7 +67,8 @@ static void find_pods(struct dc_view *view, const struct dc_entry *e, struct dc_
 
     s->worker = dc_worker_pod(view, dc_hidden_claim_name(e->uid, name));
     s->export_pod = dc_worker_pod(view, dc_export_pod_name(e->uid, name));
-    if (shared && s->worker) /* a former leader made one of them */
+    /* A former leader created one of the two pods. Both will be deleted. */
+    if (shared && s->worker)
         s->export_pod = shared;
     else if (shared)
         s->worker = shared;
@@ -88,7 +93,10 @@ bool dc_worker_has_volume(const json_t *pod, const char *hidden_uid)
     return false;
 }
 
-/* For whom it was made, and whether it has begun. */
+/*
+ * Observes which temporary PVC the pod belongs to, and whether it has started or is
+ * terminating.
+ */
 static void observe_pod(struct dc_observation *s, struct dc_entry *e, const json_t *pod)
 {
     const char *of = dc_json_label(pod, DC_LABEL_HIDDEN_CLAIM_UID);
@@ -105,7 +113,6 @@ static void observe_pod(struct dc_observation *s, struct dc_entry *e, const json
         w->overdue_ms = overdue_ms(pod, s->observed.now_ms, &e->worker);
 }
 
-/* How it is. */
 static void observe_state(struct dc_view *view, struct dc_observation *s, const json_t *pod)
 {
     struct dc_obs_worker *w = &s->observed.worker;
@@ -128,7 +135,7 @@ static bool is_worse(const json_t *pod, const json_t *other)
     return badness[dc_worker_state_of(pod)] > badness[dc_worker_state_of(other)];
 }
 
-/* One of them was deleted, and the other is of no use without it. */
+/* If one pod of a pair has been deleted, the other is useless, so both count as ended. */
 static void observe_half_deleted(struct dc_observation *s)
 {
     s->observed.worker.state = DC_WORKER_ENDED;
@@ -174,8 +181,8 @@ const char *dc_get_writer_node(const struct dc_observed *o)
 /* --- Agents and nodes --- */
 
 /*
- * Where a volume for the claim may be made when nobody is there who would choose; or where to wait for an upload, beside which
- * one is to be made.
+ * Chooses a node if the scheduler will not: for a PVC that is populated without a consumer, or
+ * for the agent that waits for an upload.
  */
 static void observe_new_node(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
 {
@@ -201,7 +208,10 @@ static void observe_new_node(struct dc_view *view, struct dc_entry *e, struct dc
     }
 }
 
-/* From where the volume may be filled, and what is copied be read. */
+/*
+ * Returns a node that can write the PV and also reach the PV `other`, if that is set. Returns
+ * "" if there is none.
+ */
 static const char *fit_node(struct dc_view *view, const struct dc_observation *s,
                             const json_t *other, bool attaches)
 {
@@ -230,7 +240,7 @@ static bool has_agent(struct dc_view *view, const struct dc_observation *s, cons
     return node[0] && dc_count_agents(view, s->bundle, node, true) > 0;
 }
 
-/* From where what is copied, or is to be, can be read. */
+/* Returns a node whose agent can read the source of a copy, or "". */
 static const char *source_node(struct dc_view *view, struct dc_observation *s)
 {
     const struct dc_obs_origin *o = &s->observed.origin;
@@ -244,7 +254,7 @@ static const char *source_node(struct dc_view *view, struct dc_observation *s)
     if (!v && (!s->origin_volume || (o->node[0] && !has_agent(view, s, o->node))))
         return "";
     if (!v && o->node[0])
-        return o->node; /* a snapshot: a volume is to be made of it there */
+        return o->node; /* The snapshot will be restored on its own node. */
     const struct dc_node_needs needs = {
         .driver = o->driver, .volume = v, .bundle = s->bundle, .after = "", .spread = o->uid};
     return dc_choose_node(view, &needs);
@@ -272,7 +282,7 @@ static void observe_export(struct dc_view *view, const struct dc_entry *e,
     };
 }
 
-/* Only of an upload: whatever else is filled has its node chosen by its volume. */
+/* This can happen only to uploads, whose node is chosen before the PV is provisioned. */
 static bool is_unreachable_from_upload_node(struct dc_view *view,
                                             const struct dc_observation *s)
 {

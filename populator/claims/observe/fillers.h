@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/fillers.h - who fills, as the plan sees it: worker pods, agents and their nodes. */
+/* observe/fillers.h - observes the worker pods, agents and nodes that can write a volume. */
 #pragma once
 #include "observe/observation.h"
 
-/* Whether a pod that is for several claims has the volume of this hidden claim. */
+/* Whether a shared worker pod mounts the volume of this temporary PVC. */
 bool dc_worker_has_volume(const json_t *pod, const char *hidden_uid);
 
-/* After the hidden claim is observed. */
+/* Observes the PVC's worker pods. Call it after the temporary PVC has been observed. */
 void dc_observe_worker(struct dc_view *view, struct dc_entry *e, struct dc_observation *s);
-/* After everything else. */
+/* Observes agents and nodes. Call it after dc_observe_clone() and dc_observe_worker(). */
 void dc_observe_nodes(struct dc_view *view, struct dc_entry *e, struct dc_observation *s);
 
 /* The node on which the volume is written, or "" if that is not known yet. */

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/findings.h - the part of entry.h that holds what probes, Secrets and writers have reported. */
+/*
+ * observe/findings.h - the part of entry.h that holds what probes, Secrets and writers have
+ * reported.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
@@ -14,118 +17,141 @@
 struct dc_entry;
 struct dc_fill_stream;
 
-/* The source is asked again if its answer is older. */
+/* How long the result of a probe stays valid. */
 #define DC_PROBE_FRESH_MS 10000u
 
 struct dc_probe_findings {
     enum dc_probe_state state;
     uint64_t virtual_bytes;
-    uint64_t files;               /* of contentType files; else 0 */
-    uint64_t room_bytes, folders; /* see ProbeSourceResponse */
-    char format[32];              /* "qcow2"; "": not known */
+    uint64_t files;               /* The number of files for contentType files, or else 0. */
+    uint64_t room_bytes, folders; /* As in ProbeSourceResponse. */
+    char format[32];              /* For example "qcow2", or "" if unknown. */
     char reason[64];
-    char *validator, *message; /* texts */
-    char *node;                /* a text: whose agent was asked last */
-    char *digest;              /* a text: of the bytes as served */
-    char *version;             /* a text: see ProbeSourceResponse; only with spec.cache */
-    char *variant;             /* a text: the same */
-    json_t *labels;            /* that the source has for the claim; NULL: none */
-    json_t *backup;            /* the choice of agents/backup_source.h; NULL: none */
+    char *validator, *message;
+    char *node;     /* The node of the last probe. */
+    char *digest;   /* The digest of the source as the server sends it. */
+    char *version;  /* As in ProbeSourceResponse. Set only with spec.cache. */
+    char *variant;  /* As in ProbeSourceResponse. */
+    json_t *labels; /* The labels that the source provides for the PVC, or NULL. */
+    json_t *backup; /* The chosen backup (see agents/backup_source.h), or NULL. */
     bool is_of_backup;
     bool retryable;
     struct dc_cause cause;
     unsigned tries;
-    uint64_t at_ms;      /* when it ended */
-    uint64_t listing_ms; /* how long it has listed files; 0: it has not */
+    uint64_t at_ms;      /* When the probe finished. */
+    uint64_t listing_ms; /* How long listing the files took, or 0. */
 };
 
-/* How long what it has found may still be acted on; 0: not any more. */
+/* Returns how much longer the probe's result is valid, or 0. */
 uint64_t dc_probe_fresh_ms(const struct dc_probe_findings *p, uint64_t now_ms);
 
-/* The fill that was last asked for. Void when the hidden claim or the generation is another one by now. */
+/*
+ * The status of the most recently requested fill. It is valid only while `hidden_uid` and
+ * `generation` match the temporary PVC.
+ */
 struct dc_fill_findings {
     enum dc_obs_fill_state state;
     char hidden_uid[DC_UID_SIZE];
     int64_t generation;
-    uint64_t total_bytes, durable_bytes; /* of the volume; total 0: not known */
-    uint64_t served_bytes, pulled_bytes; /* of the source; served 0: not known */
-    uint64_t verified_bytes;             /* of the volume, read back */
-    uint64_t total_files, written_files, unverified_files; /* of contentType files; else 0 */
-    uint64_t rate; /* durable bytes a second, over the last seconds */
+    uint64_t total_bytes, durable_bytes; /* Bytes in the volume. The total is 0 if unknown. */
+    /* The size of the download (0 if unknown), and how much of it has arrived. */
+    uint64_t served_bytes, pulled_bytes;
+    uint64_t verified_bytes; /* Bytes that were read back from the volume. */
+    /* These are 0 unless contentType is files. */
+    uint64_t total_files, written_files, unverified_files;
+    uint64_t rate; /* The recent rate, in durable bytes per second. */
     uint64_t rate_bytes, rate_ms;
+    /* The progress of zeroing the space after the image. See claims/zeroing.h. */
     struct {
         uint64_t since_ms, from_bytes;
         bool is_reported;
-    } tail; /* see claims/zeroing.h */
+    } tail;
     char reason[64], format[32];
-    char *digest, *message;     /* texts */
-    char *labels, *content_sum; /* texts: as in FillStatus */
-    char *refused_by; /* a text: the driver that did not let the agent have a volume */
+    char *digest, *message;
+    char *labels, *content_sum; /* As in FillStatus. */
+    char *refused_by;           /* The CSI driver that denied the agent access to a volume. */
     bool retryable, volume_missing;
     unsigned repeats;          /* dc_fill_count_repeats() of the previous try. */
     uint64_t repeated_failure; /* A hash of how the previous try failed. */
     struct dc_cause cause;
     unsigned lost;
     uint64_t at_ms;
-    char *checkpoint;  /* of a worker's fill, from malloc; NULL: none */
-    bool unsaved;      /* it is another one than that on the hidden claim */
-    bool starts_over;  /* what is there is of no use to the next try */
-    unsigned idle;     /* tries in a row before this one that brought nothing new */
-    uint64_t saved_ms; /* when it was last put there; 0: never */
-    uint64_t reached;  /* durable bytes, at most, of all tries before this one */
-    uint64_t begun_ms; /* when it was first asked for, by this controller */
-    uint64_t renew_ms; /* when its agent is to get a new login; 0: never */
-    bool upload_ready, upload_empty; /* an upload is awaited or coming; nothing has come */
+    char *checkpoint;  /* A worker pod's latest checkpoint, or NULL. */
+    bool unsaved;      /* The checkpoint has not been saved on the temporary PVC yet. */
+    bool starts_over;  /* The next try cannot resume from the saved checkpoint. */
+    unsigned idle;     /* The number of consecutive earlier tries without progress. */
+    uint64_t saved_ms; /* When a checkpoint was last saved, or 0. */
+    uint64_t reached;  /* The most durable bytes that any earlier try has reached. */
+    uint64_t begun_ms; /* When this controller first requested the fill. */
+    uint64_t renew_ms; /* When the agent needs new credentials, or 0 for never. */
+    /* Whether the writer accepts an upload, and whether it has received nothing yet. */
+    bool upload_ready, upload_empty;
     enum dc_volume_use use;
-    char *upload_problem; /* a text: why the last one was of no use */
-    char *download_waits; /* a text: for what, and until when */
-    bool export_over;     /* the agent elsewhere has let go of what was copied */
+    char *upload_problem; /* Why the last upload was rejected. */
+    char *download_waits; /* A message that explains why the fill is paused, and until when. */
+    bool export_over;     /* The agent on the source's node has released the source volume. */
     unsigned export_lost;
-    uint64_t export_ms;   /* lost: when */
-    char *export_message; /* a text */
-    /* claims/fills.c: what keeps this up to date, NULL: nothing does; others whose fills it reports */
+    uint64_t export_ms; /* When stopping the job on the source's node last failed. */
+    char *export_message;
+    /*
+     * The stream that updates this struct (or NULL), and the links in its list of subscribers.
+     */
     struct dc_fill_stream *stream;
     struct dc_entry *stream_next, *stream_prev;
-    uint64_t change;             /* of what was told last: what is older comes too late */
-    bool starting;               /* StartFill is not answered yet */
-    bool unheard;                /* it has not named this fill since it was asked for all */
-    enum dc_fill_wait waits_for; /* The kind of download_waits. */
+    uint64_t change; /* The sequence number of the last status. Older ones are ignored. */
+    bool starting;   /* StartFill is in flight. */
+    /* The agent has not mentioned this fill since the stream's current call began. */
+    bool unheard;
+    enum dc_fill_wait waits_for; /* The category of the wait that `download_waits` describes. */
 };
 
-/* The pod of the claim that goes, and the last that has gone. */
+/* Tracks the termination of a PVC's worker pod. */
 struct dc_worker_findings {
     bool exists;
-    uint64_t going; /* A hash of its UID. */
+    uint64_t going; /* A hash of the terminating pod's UID. */
     uint64_t overdue_ms, ended_ms;
 };
 
-/* Of a Clone that the driver does not make as it is asked to: see observe/fallback.h. */
+/* The fallback state of a Clone. See observe/fallback.h. */
 struct dc_fallback_findings {
     enum dc_refused refused;
     char *counted_uid; /* The last refused PVC that was counted in classes_tried. */
     unsigned classes_tried;
-    uint64_t awaited, since_ms; /* a hash of what the driver is to do; 0: nothing */
-    bool failed;                /* it has reported a failure at that */
+    /*
+     * A hash of the driver operation being waited for (0 if none), and the start of the wait.
+     */
+    uint64_t awaited, since_ms;
+    bool failed; /* The driver has reported a failure of the awaited operation. */
 };
 
-/* Forget all of it. The fill is one that nobody watches any more. */
+/* Frees and resets the result of a probe. */
 void dc_probe_forget(struct dc_probe_findings *p);
-/* What one probe has found, for another claim too. False: out of memory, and *to is as it was. */
+/* Copies the result of a probe. If out of memory, returns false and leaves `*to` unchanged. */
 bool dc_probe_copy(struct dc_probe_findings *to, const struct dc_probe_findings *from);
 void dc_secrets_forget(struct dc_secrets_findings *s);
 void dc_fill_forget(struct dc_fill_findings *f);
 
 /*
- * Tries in a row of this hidden claim that brought nothing new, before the last one; 0 as soon as that has. Those
- * of which nothing is known (pods that never ran, another controller's) brought nothing.
+ * Returns the number of consecutive tries without progress before the latest one, or 0 if the
+ * latest has progressed. Tries that this controller did not observe count as having made no
+ * progress.
  */
 unsigned dc_fill_idle(const struct dc_fill_findings *f, const char *hidden_uid,
                       int64_t generation);
-/* How many tries in a row, including the last one, have failed in the same way without progress. */
+/*
+ * How many tries in a row, including the last one, have failed in the same way without
+ * progress.
+ */
 unsigned dc_fill_count_repeats(const struct dc_fill_findings *f);
-/* A worker tells from where another one can go on; "": it does not. */
+/* Stores a worker pod's checkpoint, from which another pod can resume. Ignores "". */
 void dc_fill_take_checkpoint(struct dc_fill_findings *f, const char *text);
-/* It is of no use any more, nor to another controller: the hidden claim's goes with the next try's record. */
+/*
+ * Discards the checkpoint. The copy on the temporary PVC is cleared when the next try is
+ * recorded.
+ */
 void dc_fill_drop_checkpoint(struct dc_fill_findings *f);
-/* Forget the last try, but for what decides how soon the next one may begin, and from where. */
+/*
+ * Resets the status for a new try. For the same temporary PVC, keeps the checkpoint and the
+ * back-off counters.
+ */
 void dc_fill_renew(struct dc_fill_findings *f, const char *hidden_uid, int64_t generation);

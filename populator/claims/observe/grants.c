@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/grants.c - finds the ReferenceGrant or the DataVolume that permits a Clone, and checks the admission policy. */
+/*
+ * observe/grants.c - finds the ReferenceGrant or the DataVolume that permits a Clone, and
+ * checks the admission policy.
+ */
 #include "observe/grants.h"
 
 #include <stdlib.h>
@@ -47,7 +50,7 @@ bool dc_clone_grants(const json_t *grant, const char *from, bool snapshot, const
     return source && target;
 }
 
-/* The oldest one that permits it; NULL: none. */
+/* Returns the oldest ReferenceGrant that permits the clone, or NULL. */
 static const json_t *find_grant(struct dc_view *view, const struct dc_clone_wish *wish)
 {
     const json_t *grants = dc_view_in_namespace(view, DC_KUBE_REFERENCEGRANT, wish->origin_ns);
@@ -64,19 +67,21 @@ static const json_t *find_grant(struct dc_view *view, const struct dc_clone_wish
 }
 
 /*
- * API servers look once a second whether a policy has changed (apiserver/pkg/admission/plugin/policy/generic,
- * policyRefreshInterval). The rest is for their watches, and for clocks that differ.
+ * How long a new policy may take to be enforced. API servers reload policies every second
+ * (policyRefreshInterval in apiserver/pkg/admission/plugin/policy/generic); the rest allows for
+ * watch delays and clock skew.
  */
 #define NOTICE_MS 10000
 
 /*
- * The specs that we have shipped, oldest first: checksums of their JSON with sorted keys, without defaults.
- * test_claims_grants compares them with the manifests. All ask for the same permissions; one that asks for others
- * needs a policy of another name. An upgrade changes the policy in place, so the Nth may have the generation N.
+ * The SHA-256 of each policy spec that we have shipped, oldest first, as JSON with sorted keys
+ * and without defaults. test_claims_grants compares them with the manifests. All require the
+ * same permissions; a policy that requires others needs a new name. Upgrades modify the policy
+ * in place, so the Nth spec may have generation N.
  */
 static const char *const shipped_policies[] = {
-    "c540cd85193c722bd403c0ef9d8782580adc38b79e1a2072721344a2a9b892cb", /* 0.1.0 */
-    "700b30ae22d8f8c0189d7e9ca6629cc3f95f972e313b401d4e2cb4c4d3a6964d", /* 0.2.0 */
+    "c540cd85193c722bd403c0ef9d8782580adc38b79e1a2072721344a2a9b892cb", /* Version 0.1.0 */
+    "700b30ae22d8f8c0189d7e9ca6629cc3f95f972e313b401d4e2cb4c4d3a6964d", /* Version 0.2.0 */
     "1fbecb03731addc08978b75b37f777f8316b7a49375024b624a118d3c0226e7d",
 };
 
@@ -91,7 +96,10 @@ static void drop_default(json_t *object, const char *key, const char *value)
         (void)json_object_del(object, key);
 }
 
-/* What the API server adds to the manifest (pkg/apis/admissionregistration/v1/defaults.go). */
+/*
+ * Removes the defaults that the API server adds
+ * (pkg/apis/admissionregistration/v1/defaults.go).
+ */
 static void drop_defaults(json_t *spec)
 {
     json_t *constraints = json_object_get(spec, "matchConstraints"), *rule;
@@ -128,7 +136,10 @@ bool dc_clone_policy_is_ours(const json_t *policy)
     return false;
 }
 
-/* Nothing that would leave out a namespace or a kind of request. */
+/*
+ * Require an exact match, because any other field could exempt a namespace or a kind of
+ * request.
+ */
 bool dc_clone_binding_is_ours(const json_t *binding)
 {
     dc_autojson json_t *ours =
@@ -139,13 +150,18 @@ bool dc_clone_binding_is_ours(const json_t *binding)
 
 /* --- The DataVolume --- */
 
-/* The API server has asked about this DataVolume, if it has about any. */
+/*
+ * Whether the admission policy, if it was active, has checked this DataVolume's current spec.
+ */
 static bool is_asked(const json_t *dv)
 {
     return is_as_created(dv) && !dc_json_annotation(dv, DC_NOTE_CDI_PRE_POPULATED);
 }
 
-/* Through a DataSource, who writes it was asked for the right to all that is in the namespace of that. */
+/*
+ * Whether the DataVolume references the Clone's source. With sourceRef only the namespace is
+ * compared, because the policy then requires access to the DataSource's whole namespace.
+ */
 static bool names_origin(const json_t *dv, const struct dc_clone_wish *wish)
 {
     const json_t *source = dc_json_at(dv, "spec.source");
@@ -184,8 +200,9 @@ static bool is_before(const json_t *policy, const json_t *other)
 }
 
 /*
- * A third generation is that of two upgrades, or of a new policy that was changed and changed back. Only the first is older
- * than the kind that came with the third spec: CRDs are applied before policies.
+ * Generation 3 results from two upgrades, or from editing a new policy and reverting the edit.
+ * Only an upgraded policy is older than the CRD that was released with the third spec, because
+ * CRDs are applied before policies.
  */
 static bool may_be_changed_back(struct dc_view *view, const json_t *policy)
 {
@@ -196,7 +213,10 @@ static bool may_be_changed_back(struct dc_view *view, const json_t *policy)
                                           dc_kube_crd_name(DC_KUBE_IMPORTSOURCE, name)));
 }
 
-/* What to do so that it is certain that the API server has asked; "": it is. */
+/*
+ * Returns "" if the admission policy has certainly checked the DataVolume, or else advice for
+ * the user.
+ */
 static const char *find_doubt(struct dc_view *view, const json_t *dv)
 {
     const json_t *policy =

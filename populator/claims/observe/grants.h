@@ -1,41 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * observe/grants.h - who lets a claim be cloned from another namespace: a ReferenceGrant, or a DataVolume.
+ * observe/grants.h - checks the permission to clone from another namespace, which comes from a
+ * ReferenceGrant or a DataVolume.
  *
- * With deploy/cdi/admission.yaml, the API server asks whether who writes a DataVolume may clone its source. That is
- * as good as a grant, if it is certain that it was asked:
+ * With deploy/cdi/admission.yaml, the API server checks that the creator of a DataVolume may
+ * clone its source. That replaces a grant if the check has certainly happened:
  *
- *     the DataVolume    its UID is in the name of the Clone; it names the same source; its spec is the first one
- *     the policy        and its binding have a spec that we ship, and were changed no more often than upgrades do
- *     the time          they were there before the DataVolume, by more than API servers take to notice them
+ *   - The Clone's name contains the DataVolume's UID, both have the same source, and the
+ *     DataVolume's spec has never changed.
+ *   - The policy and its binding have a spec that we ship, and only upgrades have changed them.
+ *   - Both are older than the DataVolume by more than API servers need to load them.
  *
- * All of this is in fields that the API server writes, or does not let users change: UIDs, generations, times of creation.
+ * These checks use only fields that users cannot set: UIDs, generations and creation times.
  */
 #pragma once
 #include "runtime/frame/view.h"
 
 #define DC_CLONE_POLICY_NAME "decant-datavolumes"
 
-/* What a claim is to be cloned from, and by which Clone. */
+/* A Clone, and the PVC or VolumeSnapshot that it wants to read. */
 struct dc_clone_wish {
-    const char *ns, *clone; /* of the claim, and the Clone there */
+    const char *ns, *clone; /* The namespace and name of the Clone. */
     const char *origin_ns, *origin;
     bool snapshot;
 };
 
 /*
- * Who lets the claim have a source of another namespace: the oldest ReferenceGrant, or the DataVolume. NULL: nobody;
- * then *ret_lacks (may be NULL) is what to do so that the DataVolume needs no grant, static, "" if there is none.
+ * Returns the object that permits a clone across namespaces: the oldest matching
+ * ReferenceGrant, or the DataVolume. Returns NULL if there is none. The optional `*ret_lacks`
+ * then gets static advice on how a DataVolume can do without a grant, or "".
  */
 const json_t *dc_clone_permit(struct dc_view *view, const struct dc_clone_wish *wish,
                               const char **ret_lacks);
 
-/* Whether this is the policy, or its binding, as an installation and its upgrades leave it. */
+/*
+ * Whether the admission policy, or its binding, is exactly as Decant installs or upgrades it.
+ */
 bool dc_clone_policy_is_ours(const json_t *policy);
 bool dc_clone_binding_is_ours(const json_t *binding);
 
 /*
- * Whether this ReferenceGrant lets namespace `from` use kind/name of its own namespace: from claims,
- * as for any data source of another namespace, or from Clones. Gateway API, "ReferenceGrant", v1beta1.
+ * Whether the ReferenceGrant (Gateway API v1beta1) lets PVCs or Clones in namespace `from` use
+ * the PVC or VolumeSnapshot `name`.
  */
 bool dc_clone_grants(const json_t *grant, const char *from, bool snapshot, const char *name);

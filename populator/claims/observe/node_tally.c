@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/node_tally.c - counts claims by group and node, in two hash tables. */
+/* observe/node_tally.c - counts PVCs by group and node, in two hash tables. */
 #include "observe/node_tally.h"
 
 #include <inttypes.h>
@@ -10,24 +10,25 @@
 #include "base/num.h"
 #include "runtime/names.h"
 
-/* 16 hex digits of the group, and the name of a node: 253 bytes at most. */
+/* A key is the group's 16 hex digits, followed by a node name of at most 253 bytes. */
 #define KEY_SIZE (16 + 254)
 
-/* Of one group on one node. */
+/* The number of PVCs of one group on one node. */
 struct count {
-    struct dc_key_item in_list; /* first member */
+    struct dc_key_item in_list; /* Must be the first member. */
     unsigned n;
     char key[];
 };
 
 struct claim {
-    struct dc_key_item in_list;           /* first member */
-    struct count *count[DC_TALLY_GROUPS]; /* that it is part of; NULL: none */
+    struct dc_key_item in_list; /* Must be the first member. */
+    /* The counters that include this PVC. Unused slots are NULL. */
+    struct count *count[DC_TALLY_GROUPS];
     char uid[DC_UID_SIZE];
     char node[];
 };
 
-/* FNV-1a, 64 bits; the end of each text is hashed with it. */
+/* Computes 64-bit FNV-1a over the three strings, including their terminators. */
 uint64_t dc_tally_group(const char *kind, const char *ns, const char *name)
 {
     const char *const texts[] = {kind, ns, name};

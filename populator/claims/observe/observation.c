@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/observation.c - what all parts of an observation need: who fills, which source a claim names, whom an object is for. */
+/*
+ * observe/observation.c - helpers for direct mode, sources and shared objects, which all
+ * observers use.
+ */
 #include "observe/observation.h"
 
 #include <stdio.h>
@@ -9,9 +12,12 @@
 #include "agents/pods.h"
 #include "base/num.h"
 
-/* --- Who fills --- */
+/* --- Direct mode --- */
 
-/* Long beside what a failed try costs, and short beside what it takes to put a driver right. */
+/*
+ * How long a StorageClass is avoided: long enough that failed tries cost little, and short
+ * enough to notice a repaired driver.
+ */
 #define REFUSED_MS 600000u
 
 void dc_refusals_add(struct dc_refusals *r, const char *class, uint64_t now_ms)
@@ -124,7 +130,7 @@ const json_t *dc_claims_of_source(struct dc_view *view, enum dc_kube_kind kind, 
     return dc_view_find(view, kind == DC_KUBE_CLONE ? &by_clone : &by_upload, ns, name);
 }
 
-/* --- Objects that are for several claims --- */
+/* --- Objects that several PVCs share --- */
 
 bool dc_next_member(const json_t *object, const char **at, char ret[DC_UID_SIZE])
 {

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * observe/observation.h - a claim as the plan sees it, the objects behind that, and what observing remembers across claims.
+ * observe/observation.h - the plan's facts about a PVC, the API objects that they come from,
+ * and the state that all observations share.
  *
- * Agents fill the volumes of drivers that are listed, and of those that are known to allow it (runtime/storage/drivers.h)
- * where there is an agent. A class whose known driver has refused an agent is left to worker
- * pods for a while.
+ * Agents write the volumes of drivers that an administrator has listed, or that are known to
+ * support it (runtime/storage/drivers.h). If a known driver rejects an agent, its StorageClass
+ * uses worker pods for a while.
  */
 #pragma once
 #include <stdbool.h>
@@ -25,129 +26,160 @@
 #define DC_NOTE_MODE_TESTED DC_PREFIX "access-mode-tested"
 
 /*
- * Classes of a cluster that may be refusing agents at a time; a further one takes the place of
- * the oldest.
+ * The capacity of struct dc_refusals. When it is full, a new StorageClass replaces the oldest.
  */
 #define DC_REFUSALS_MAX 8
 
-/* In memory alone: a new controller tries again. */
+/* A set of StorageClasses to avoid for a while. It is lost when the controller restarts. */
 struct dc_refusals {
     struct dc_refusal {
-        char class[DC_CLASS_NAME_SIZE]; /* "": free */
+        char class[DC_CLASS_NAME_SIZE]; /* "" marks a free slot. */
         uint64_t until_ms;
     } item[DC_REFUSALS_MAX];
 };
 
-/* An agent was refused a volume of this class: agents leave the class alone for a while. */
+/* Adds a StorageClass to the set for ten minutes. */
 void dc_refusals_add(struct dc_refusals *r, const char *class, uint64_t now_ms);
 bool dc_refusals_has(const struct dc_refusals *r, const char *class, uint64_t now_ms);
 
-/* A snapshot whose creation the API server has not answered yet, so that no cache has it. */
+/* A snapshot whose create request is in flight, so that it is not in the watch cache yet. */
 struct dc_asked_snapshot {
     char origin[DC_UID_SIZE], claim[DC_UID_SIZE];
-    uint64_t until_ms; /* 0: it is answered */
+    uint64_t until_ms; /* 0 once the API server has responded. */
 };
-/* By a hash of the origin. Two origins in one place cost a further snapshot, no more. */
+/*
+ * The size of a table that is indexed by a hash of the source. A collision only costs an extra
+ * snapshot.
+ */
 #define DC_ASKED_SNAPSHOTS 64
 
-/* Zero-initialise, and set agents, copied and shared_caches. */
+/*
+ * The state that all observations share. Zero it, then set `agents`, `copied` and
+ * `shared_caches`.
+ */
 struct dc_observer {
     const struct dc_agent_settings *agents;
     struct dc_copied_keys copied;
     const struct dc_opt_list *shared_caches;
     struct dc_refusals refusals;
-    struct dc_refusals
-        crowded; /* classes of which a cached volume was displaced: none is asked for */
-    struct dc_node_tally volumes,
-        fills;                  /* where they are, by the UID of the claim: see placement.h */
-    struct dc_node_tally slots; /* see slots.h */
+    /*
+     * StorageClasses in which a cached volume was evicted for lack of room, so no new one is
+     * requested.
+     */
+    struct dc_refusals crowded;
+    /* The node of each PVC's volume, and of its fill. See placement.h. */
+    struct dc_node_tally volumes, fills;
+    struct dc_node_tally slots; /* Reserved attach slots. See slots.h. */
     struct dc_asked_snapshot asked[DC_ASKED_SNAPSHOTS];
-    /* The UID of a proxy PVC -> {"count", "message"} of its ProvisioningFailed events. */
+    /*
+     * Maps the UID of a proxy PVC to the {"count", "message"} of its ProvisioningFailed events.
+     */
     json_t *proxy_errors;
-    /* The UID of a spare -> true, or false while an agent has not confirmed it. Borrowed. */
+    /*
+     * Maps the UID of a spare to whether all agents have confirmed that it is unused. Borrowed.
+     */
     const json_t *unused_spares;
-    char last_fill[256]; /* the node that was last chosen for a fill */
+    char last_fill[256]; /* The node that was last chosen for a fill. */
 };
 void dc_observer_done(struct dc_observer *observer);
 
-/* Whether agents are to fill the volumes of this driver. node: where the volume is to be; "": that is open. */
+/*
+ * Whether agents, rather than worker pods, can write this driver's volumes on `node`. "" means
+ * any node.
+ */
 bool dc_is_direct(const struct dc_observer *observer, struct dc_view *view, const char *driver,
                   const json_t *class, const char *node);
 
-/* Valid as long as the view is. Objects are NULL where there is none. */
+/* One observation of a PVC, which is valid as long as the view. Missing objects are NULL. */
 struct dc_observation {
     const struct dc_entry *entry;
     struct dc_observed observed;
     struct dc_observer *observer;
     const json_t *claim, *hidden, *volume, *source;
-    const json_t *placement;     /* where fills may run: see dc_workload_placement() */
-    const json_t *attachment;    /* ours, of the volume */
-    const json_t *origin;        /* the claim or snapshot that a Clone names */
-    const json_t *origin_volume; /* its PersistentVolume, or its content */
-    const json_t *
-        grant; /* the ReferenceGrant or DataVolume that permits an origin of another namespace */
-    const json_t *snapshot, *content; /* ours, in the hidden namespace */
-    const json_t *worker, *template;  /* the pod that fills; what pods are made from */
-    const json_t *export_pod;         /* the pod that reads for it what is copied */
-    const json_t *copy_source;        /* the hidden claim that is copied from */
-    const json_t
-        *copy_source_volume;     /* its PersistentVolume, or the one that was made for it */
-    const json_t *second_volume; /* the same, if that is a second one of the origin's volume */
-    const json_t *class;         /* in which the claim's volume is made */
-    const json_t *handover;      /* what an agent has recorded: see claims/handovers.h */
-    const json_t *returned;      /* a volume that was given back for the claim */
-    const json_t *copied;        /* the PersistentVolume that is copied */
-    const json_t *used;          /* what the hidden claim has noted of the source */
-    const json_t *failed;        /* ... and of its failure */
-    const char *bundle;          /* whose agents work for the claim */
-    bool is_retired;       /* the hidden claim names other agents, which are gone for good */
-    const char *source_ns; /* where the source and its Secrets are */
+    const json_t *placement;  /* Restricts the nodes for fills. See dc_workload_placement(). */
+    const json_t *attachment; /* Our VolumeAttachment for the PV. */
+    const json_t *origin;     /* The PVC or VolumeSnapshot that a Clone references. */
+    const json_t *origin_volume; /* The PV or VolumeSnapshotContent of `origin`. */
+    /* The ReferenceGrant or DataVolume that permits cloning from another namespace. */
+    const json_t *grant;
+    /* Our temporary VolumeSnapshot, and its VolumeSnapshotContent. */
+    const json_t *snapshot, *content;
+    const json_t *worker, *template; /* The worker pod, and the PodTemplate for worker pods. */
+    const json_t *export_pod;  /* The pod that serves the source in a copy with two pods. */
+    const json_t *copy_source; /* The PVC in the volumes namespace that a copy reads from. */
+    /* The PV that is bound to `copy_source`, or was provisioned for it. */
+    const json_t *copy_source_volume;
+    /* The alias PV, through which a worker pod mounts the source's storage. */
+    const json_t *second_volume;
+    const json_t *class; /* The StorageClass in which the PV is provisioned. */
+    /* An agent's record that the PV went to a user. See claims/handovers.h. */
+    const json_t *handover;
+    /* An unrelated PV that was bound by accident, and is being given back. */
+    const json_t *returned;
+    const json_t *copied; /* The PV that is being copied. */
+    const json_t *used;   /* The parsed "source" annotation of the temporary PVC. */
+    const json_t *failed; /* The failure that is recorded on the temporary PVC. */
+    const char *bundle;   /* The bundle whose agents serve this PVC. */
+    /* The agents that are recorded on the temporary PVC have been uninstalled. */
+    bool is_retired;
+    const char *source_ns; /* The namespace of the source and its Secrets. */
     struct {
-        struct dc_cache_key key; /* by the claim's own probe, while it has no hidden claim */
-        const json_t *claim;     /* of the cached volume */
-        const json_t *clone;     /* the spec of a Clone of that, if the claim is made so */
-        const json_t *first;     /* the claim of the filled one that is no local copy */
-        const json_t *spares;    /* an array: the volumes of those that it could take */
+        /* Derived from the PVC's probe. Set only until the temporary PVC exists. */
+        struct dc_cache_key key;
+        const json_t *claim; /* The PVC of the cached volume. */
+        /* The spec of a Clone of the cached volume, if the PVC is populated that way. */
+        const json_t *clone;
+        /* The PVC of the primary cached volume, as opposed to a node-local copy. */
+        const json_t *first;
+        const json_t *spares; /* An array with the PVs of all suitable spares. */
         const json_t *spare_volume;
-        const json_t *rival; /* see observed.shortage */
-        const char *node;    /* chosen for the claim's volume; NULL: none is */
-        char
-            copy_name[DC_CACHE_NAME_SIZE]; /* observed.cache.local: of the copy for that node */
+        const json_t *rival; /* The cache PVC that could be evicted to make room. */
+        const char *node;    /* The node that was chosen for the PV, or NULL. */
+        /* The name of the local copy on `node`, if `observed.cache.local` is set. */
+        char copy_name[DC_CACHE_NAME_SIZE];
     } cache;
-    /* Texts that `observed` borrows. */
+    /* Buffers for strings in `observed`. */
     char drivers[256], refusal[512], user[320], why[512], made_from[DC_UID_SIZE], secret[256],
         shared[256], classless[320];
 };
 
-/* The spec of the source to work with: as the hidden claim has noted it, if there is one. NULL: none. */
+/*
+ * Returns the source's spec, or NULL. Once the temporary PVC exists, this is the copy recorded
+ * on it.
+ */
 const json_t *dc_observation_source_spec(const struct dc_observation *s);
-/* What has to be read before that source can be used; how many. */
+/* Lists the Secrets and ConfigMaps that the source needs, and returns their number. */
 size_t dc_observation_needs(struct dc_view *view, const struct dc_observation *s,
                             struct dc_need ret[DC_MAX_NEEDS]);
-/* Of the cached volume that the claim is made from; "": there is none, or it has none. */
+/* Returns the content checksum of the cached volume that the PVC is cloned from, or "". */
 static inline const char *dc_observation_content_sum(const struct dc_observation *s)
 {
     return dc_text(s->cache.clone ? dc_json_annotation(s->origin_volume, DC_NOTE_CONTENT_SUM)
                                   : NULL);
 }
-/* By the claim, or by the hidden claim's note when the claim is gone. */
+/* Whether the source is an Upload, according to the temporary PVC or else the user's PVC. */
 bool dc_upload_is(const struct dc_observation *s);
 
-/* The kind that a claim's dataSourceRef names; false: it is none of ours. */
+/*
+ * Gets the kind in a PVC's dataSourceRef. Returns false unless it is Import, Clone or Upload.
+ */
 bool dc_source_kind(const json_t *claim, enum dc_kube_kind *ret);
-/* The claims that name this Clone or Upload, an array. */
+/* Returns an array of the PVCs that reference this Clone or Upload. */
 const json_t *dc_claims_of_source(struct dc_view *view, enum dc_kube_kind kind, const char *ns,
                                   const char *name);
 
-/* Snapshots and pods of ours name the claims that they are for. The next UID after *at (NULL: the first); false: no more. */
+/*
+ * Iterates over the UIDs of the PVCs that share a snapshot or worker pod. Start with `*at` set
+ * to NULL. Returns false at the end.
+ */
 bool dc_next_member(const json_t *object, const char **at, char ret[DC_UID_SIZE]);
-/* For an index: each of them, with this namespace. */
+/* Adds an index key in namespace `ns` for each PVC that shares the object. */
 void dc_add_member_keys(const json_t *object, const char *ns, struct dc_keys *ret);
 
 /* The time since the object's deletion was requested, or 0. */
 uint64_t dc_deleted_for_ms(const struct dc_view *view, const json_t *object);
 
-/* A view of the same caches whose reads wake nobody. To be closed. */
+/* Opens a view whose reads do not subscribe the entry to changes. The caller closes it. */
 static inline struct dc_view dc_quiet_view(const struct dc_view *view)
 {
     return dc_view_open(view->caches, view->config);

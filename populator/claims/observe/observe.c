@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/observe.c - observes a claim, its class, its source, its hidden claim and its volume, and has the other files add their parts. */
+/*
+ * observe/observe.c - observes a PVC with its StorageClass, source, temporary PVC and PV, and
+ * calls the other observers.
+ */
 #include "observe/observe.h"
 
 #include <stdio.h>
@@ -96,7 +99,10 @@ static void observe_claim(struct dc_view *view, const struct dc_entry *e, const 
     };
 }
 
-/* The volume or the proxy of an earlier attempt may be deleted long after this one has begun. */
+/*
+ * Whether this attempt needs a unique PVC name. The PV or proxy PVC of an earlier attempt may
+ * be deleted much later, along with any storage of the same name.
+ */
 static bool needs_unique_name(struct dc_view *view, const struct dc_entry *e,
                               const struct dc_observation *s)
 {
@@ -182,7 +188,10 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
     ret->direct =
         ret->listed || (!e->by_pod && dc_is_direct(s->observer, view, provisioner, class,
                                                    s->observed.claim.selected_node));
-    /* The scheduler finds a worker pod a node that is allowed and reaches the volume, if there is one. */
+    /*
+     * If fills may not run on the selected node, use a worker pod, for which the scheduler
+     * finds an allowed node.
+     */
     const json_t *selected =
         s->placement ? dc_view_get(view, DC_KUBE_NODE, NULL, s->observed.claim.selected_node)
                      : NULL;
@@ -190,7 +199,10 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
         ret->direct = false;
 }
 
-/* It is called Lost also from before the volume that was made for it is bound until then, and a moment longer. */
+/*
+ * Returns the temporary PVC's phase. Kubernetes also reports Lost while the PVC waits for us to
+ * bind its new PV, and briefly afterwards; that counts as Pending.
+ */
 static enum dc_hidden_claim_phase phase_of(const json_t *p, const json_t *volume)
 {
     bool has = volume && dc_json_text_is(volume, "spec.claimRef.uid",
@@ -205,7 +217,7 @@ static enum dc_hidden_claim_phase phase_of(const json_t *p, const json_t *volume
                : DC_HIDDEN_CLAIM_PENDING;
 }
 
-/* Whether a pod has the claim or the hidden claim, other than those that we make: asked when it is about to go. */
+/* Whether the PVC is terminating and a pod still references it. */
 static bool is_used(struct dc_view *view, const char *ns, const json_t *claim)
 {
     return dc_json_is_deleting(claim) &&
@@ -260,7 +272,10 @@ static void observe_hidden_claim(struct dc_view *view, struct dc_observation *s,
         ret->route = dc_route_read(view, s);
 }
 
-/* A volume that was kept, and is reserved for a claim of that name, may have the data of another source. */
+/*
+ * Whether the PV was populated from this PVC's source. A retained PV that is reserved for the
+ * PVC's name may contain other data.
+ */
 static bool is_filled_for(const json_t *volume, const json_t *claim)
 {
     const char *source = strchr(get_annotation(volume, DC_NOTE_POPULATED_FROM), '/');
@@ -277,7 +292,9 @@ static bool is_of_earlier_attempt(const json_t *volume, const json_t *hidden)
            !dc_json_text_is(volume, "spec.claimRef.uid", dc_uid(hidden));
 }
 
-/* Whether somebody else has attached it is asked when it is about to change hands. */
+/*
+ * Other VolumeAttachments are looked up only if the PV is populated, or if we have attached it.
+ */
 static void observe_volume(struct dc_view *view, const char *ns, const struct dc_observation *s,
                            struct dc_obs_volume *ret)
 {
@@ -314,7 +331,10 @@ size_t dc_observation_needs(struct dc_view *view, const struct dc_observation *s
                           dc_source_needs(spec, ret));
 }
 
-/* Another cluster cannot know that a backup is being read, and may delete it. */
+/*
+ * Whether the failure means that the source has changed. That includes a missing backup, which
+ * another cluster may delete while it is being read.
+ */
 static bool has_changed(const json_t *spec, const char *reason)
 {
     return strcmp(reason, dc_err_reason(DC_CHANGED)) == 0 ||
@@ -328,7 +348,7 @@ static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc
     struct dc_observed *o = &s->observed;
     struct dc_need needs[DC_MAX_NEEDS];
     const json_t *spec = dc_observation_source_spec(s);
-    /* A worker's volume is kubelet's to attach and mount. */
+    /* kubelet mounts a worker pod's volume, so the controller needs no Secrets for it. */
     const json_t *volume = dc_writer_is_pod(o->hidden.route.writer) ? NULL : s->volume;
 
     o->secrets = (struct dc_obs_secrets){
@@ -339,7 +359,7 @@ static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc
         .tries = e->secrets.tries,
         .at_ms = e->secrets.at_ms,
     };
-    /* A volume that was made since may need more than the source does. */
+    /* A PV that was provisioned after the Secrets were read may need further Secrets. */
     if (o->secrets.state == DC_SECRETS_READY && dc_volume_needs(volume, false, needs, 0) > 0 &&
         !has_uid(volume, e->secrets.volume))
         o->secrets.state = DC_SECRETS_UNREAD;
@@ -354,7 +374,10 @@ static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc
         o->secrets.state = DC_SECRETS_READY;
     o->probe = (struct dc_obs_probe){
         .state = e->probe.state,
-        /* Layers may fit into less than their files have, by hard links and holes. */
+        /*
+         * The total file size of image layers is not a minimum, because of hard links and
+         * sparse files.
+         */
         .virtual_bytes = e->probe.room_bytes > 0 ? 0 : e->probe.virtual_bytes,
         .files = e->probe.files,
         .folders = e->probe.folders,
@@ -367,12 +390,15 @@ static void observe_findings(struct dc_view *view, struct dc_entry *e, struct dc
         .at_ms = e->probe.at_ms,
     };
     if (dc_upload_is(s))
-        o->probe.state = DC_PROBE_OK; /* there is nothing to look at before it comes */
+        o->probe.state = DC_PROBE_OK; /* An upload cannot be probed in advance. */
     o->idle = dc_fill_idle(f, o->hidden.uid, o->hidden.generation);
     o->fill = (struct dc_obs_fill){.digest = "", .reason = "", .message = "", .refused_by = ""};
     if (strcmp(f->hidden_uid, o->hidden.uid) != 0 || f->generation != o->hidden.generation)
         return;
-    /* StartFill finds a fill that runs, as after a restart of the controller, and brings it the new login. */
+    /*
+     * To renew credentials, make the plan repeat StartFill, which passes them to the running
+     * fill.
+     */
     const bool renews =
         f->state == DC_FILL_RUNNING && f->renew_ms > 0 && view->now_ms >= f->renew_ms;
     o->fill = (struct dc_obs_fill){
@@ -436,7 +462,9 @@ void dc_observe_attachment(const json_t *attachment, struct dc_obs_attachment *r
     };
 }
 
-/* "namespace/name" of the claim, as the hidden claim remembers it: the claim itself may be gone. */
+/*
+ * Takes the PVC's namespace and name from the temporary PVC, for when the PVC itself is gone.
+ */
 static bool learn_from_hidden_claim(struct dc_entry *e, const json_t *hidden)
 {
     const char *claim = get_annotation(hidden, DC_NOTE_CLAIM);
@@ -471,7 +499,7 @@ static int learn_names(struct dc_entry *e, struct dc_view *view, struct dc_obser
     return 0;
 }
 
-/* The hidden claim's own notes. Those that an administrator has broken count as absent. */
+/* Parses the JSON annotations of the temporary PVC. Malformed ones are treated as absent. */
 static void read_notes(struct dc_view *view, struct dc_observation *s)
 {
     struct dc_err ignored = {0};
@@ -493,7 +521,7 @@ static bool has_hidden_claim(struct dc_view *view, const json_t *claim)
         dc_hidden_claim_name(dc_json_text_or_empty(claim, "metadata.uid"), name));
 }
 
-/* The UID decides within a second. */
+/* Orders objects by creation time, and by UID within the same second. */
 static bool is_before(const json_t *a, const json_t *b)
 {
     int order = dc_json_compare_creation(a, b);
@@ -505,8 +533,8 @@ static bool is_before(const json_t *a, const json_t *b)
 }
 
 /*
- * Of several claims that name one Upload, only one gets what is sent to it: the one that has a hidden claim already, else
- * the oldest. Its name, if that is another one than own; else NULL.
+ * An Upload populates only one PVC: the one that has a temporary PVC, or else the oldest.
+ * Returns that PVC's name, or NULL if it is `own`.
  */
 static const char *find_upload_owner(struct dc_view *view, const json_t *own,
                                      const char *upload)
@@ -564,7 +592,7 @@ static void observe_source(struct dc_view *view, const struct dc_entry *e,
     };
     if (!s->observed.class.is_static &&
         dc_backup_volume_bytes(view, s->claim, e->probe.backup) > 0)
-        ret->backup.claim_bytes = 0; /* the PV is made large enough */
+        ret->backup.claim_bytes = 0; /* A large enough PV will be requested anyway. */
     if (ret->node_pulls)
         s->observed.class.direct = false;
 }
@@ -575,7 +603,7 @@ static bool names_volume(const json_t *claim, const json_t *volume)
                                     dc_json_text_or_empty(volume, "metadata.name"));
 }
 
-/* What was given back for the claim, until it is free. */
+/* Observes a PV that was bound by accident and given back, until its reservation is removed. */
 static void observe_returned(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
 {
     const json_t *v = dc_volume_find_returned(view, e->uid);
@@ -605,7 +633,9 @@ static void observe_bundle(struct dc_view *view, struct dc_observation *s)
         return;
     }
     s->bundle = dc_bundle_of(view, driver);
-    /* Beside a worker pod, agents only probe the source and wait for an upload. */
+    /*
+     * In worker mode, agents only probe the source and wait for uploads, so any bundle will do.
+     */
     if (!s->bundle[0] && (s->hidden ? dc_writer_is_pod(s->observed.hidden.route.writer)
                                     : !s->observed.class.direct))
         s->bundle = dc_any_bundle(view);

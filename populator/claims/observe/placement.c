@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/placement.c - ranks nodes for new volumes and for fills, by where those of the same workload and source are. */
+/*
+ * observe/placement.c - ranks nodes for new volumes and fills, based on where related ones are.
+ */
 #include "observe/placement.h"
 
 #include <limits.h>
@@ -12,25 +14,29 @@
 #include "observe/clone.h"
 
 #define ZONE_LABEL "topology.kubernetes.io/zone"
-/* KubeVirt puts the machine's UID on the DataVolumes that it makes for one, and their claims get their labels. */
+/* KubeVirt sets this label to the VM's UID on its DataVolumes, and their PVCs inherit it. */
 #define MACHINE_LABEL "kubevirt.io/created-by"
 
-/* More claims with names like those of one pod are hardly of one pod. */
+/* If more PVCs than this have matching names, they are unlikely to belong to one pod. */
 #define POD_CLAIMS_MAX 16u
-/* So long a claim waits for the scheduler, or for the agent of a better node. */
+/* How long a PVC waits for the scheduler, or for the agent on a preferred node. */
 #define PATIENCE_MS 20000u
 
-/* Fills of one source on one node share a download: so many nodes read it, until each has so many fills of it. */
+/*
+ * Fills of the same source on one node share a download. So at most DOWNLOADS_MAX nodes read a
+ * source, until each has SHARED_FILLS_MAX fills.
+ */
 #define DOWNLOADS_MAX    4u
 #define SHARED_FILLS_MAX 32u
 
-/* --- Which claims belong together --- */
+/* --- Grouping related PVCs --- */
 
 enum volume_group { OF_POD, OF_SET, OF_NAMESPACE, OF_CLUSTER };
 
 /*
- * A StatefulSet calls its claims TEMPLATE-SET-ORDINAL, and both names may have dashes: only the last word before the
- * ordinal is certain to be the set's. NULL: it is no such name; else *ret_len is the length of that word.
+ * StatefulSet PVCs are named TEMPLATE-SET-ORDINAL. Both names can contain dashes, so only the
+ * word before the ordinal certainly belongs to the set. Returns that word and its length, or
+ * NULL if the name has another form.
  */
 static const char *find_set(const char *name, size_t *ret_len)
 {
@@ -86,7 +92,7 @@ static void count_volume(struct dc_observer *observer, const json_t *claim, cons
     dc_tally_put(tally, uid, node, &groups);
 }
 
-/* Nothing names the node of a claim that we have placed and bound: one that reaches its volume stands for it. */
+/* Counts a bound PVC that has no selected node on some node that can reach its PV. */
 static void count_bound(struct dc_observer *observer, struct dc_view *view, const json_t *claim)
 {
     const char *uid = dc_json_text_or_empty(claim, "metadata.uid");
@@ -112,7 +118,10 @@ static void count_hidden(struct dc_observer *observer, struct dc_view *view,
         count_volume(observer, dc_view_by_uid(view, DC_KUBE_PVC, of), node);
 }
 
-/* Provisioners that run on each node write one on every claim of a class that binds at once, also where they make no volume. */
+/*
+ * Returns the PVC's selected node. For our PVCs with Immediate binding it is ignored, because
+ * per-node provisioners set it even though they create no volume.
+ */
 static const char *find_selected_node(struct dc_view *view, const json_t *claim)
 {
     const char *node = dc_json_annotation(claim, DC_NOTE_SELECTED_NODE);
@@ -167,15 +176,16 @@ void dc_placements_load(struct dc_observer *observer, struct dc_view *view)
 
 struct volume_choice {
     const struct dc_observation *s;
-    const json_t *rejected; /* node -> how often no volume could be made there */
-    const json_t *near;     /* the volume of the claim that it is to be near; NULL: none */
-    const json_t *spares;   /* volumes that it would rather take; NULL: none */
-    unsigned pod_max;       /* claims of one pod */
+    const json_t *rejected; /* Maps each node to its number of provisioning failures. */
+    const json_t *near;     /* A PV that the new volume should be placed next to, or NULL. */
+    const json_t *spares;   /* The PVs of usable spares, whose nodes are preferred, or NULL. */
+    unsigned pod_max;       /* The most PVCs that are assumed to belong to one pod. */
     struct dc_tally_groups groups;
-    json_t *set_in_zone, *ns_in_zone; /* zone -> claims of that group */
-    bool stays;                       /* a Clone that cannot leave its source's nodes */
+    /* Each maps a zone to the number of the group's PVCs in it. */
+    json_t *set_in_zone, *ns_in_zone;
+    bool stays; /* The Clone must be placed on a node that can reach its source. */
     bool needs_agent;
-    char kept[256]; /* the node that was chosen last time */
+    char kept[256]; /* The node that was chosen last time. */
 };
 
 static const char *get_zone(const json_t *node)
@@ -190,7 +200,10 @@ static unsigned get_number(const json_t *numbers, const char *key)
     return (unsigned)json_integer_value(json_object_get(numbers, key));
 }
 
-/* A new reference. NULL, without memory, reads as none anywhere. */
+/*
+ * Returns a new object that maps each zone to its number of PVCs in the group, or NULL if out
+ * of memory.
+ */
 static json_t *count_by_zone(struct dc_observer *observer, struct dc_view *view, uint64_t group)
 {
     json_t *counts = json_object();
@@ -207,7 +220,7 @@ static json_t *count_by_zone(struct dc_observer *observer, struct dc_view *view,
     return counts;
 }
 
-/* True also of what is no Clone, and of a source that every node reaches. */
+/* Whether the node can reach the Clone's source. Always true for other kinds of source. */
 static bool reaches_source(const struct dc_observation *s, const json_t *node)
 {
     const struct dc_obs_origin *o = &s->observed.origin;
@@ -218,7 +231,10 @@ static bool reaches_source(const struct dc_observation *s, const json_t *node)
                        : dc_volume_fits_node(s->origin_volume, node);
 }
 
-/* Another node needs a copy, and so an agent or a worker pod that reads the source where it is. */
+/*
+ * Whether a Clone must stay near its source, because the source cannot be copied to another
+ * node.
+ */
 static bool must_stay(struct dc_view *view, const struct dc_observed *o,
                       const json_t *placement)
 {
@@ -261,8 +277,8 @@ static struct dc_node_rank rank_for_volume(const void *arg, const json_t *node, 
 
     return (struct dc_node_rank){{
         c->stays && away,
-        !is_near, /* whatever its taints: the workload has run there */
-        !joins,   /* a pod runs only where it reaches all of its volumes */
+        !is_near, /* Outranks taints, since the workload has run on that node. */
+        !joins,   /* All volumes of a pod must be reachable from one node. */
         dc_node_standing(node, c->s->placement),
         rejections + dc_entry_has_failed_on(c->s->entry, name),
         dc_tally_count(tally, c->groups.id[OF_SET], name),
@@ -276,7 +292,10 @@ static struct dc_node_rank rank_for_volume(const void *arg, const json_t *node, 
     }};
 }
 
-/* NULL: the claim names no such claim, or every node reaches its volume. */
+/*
+ * Returns the PV of the PVC that this one should be placed next to. Returns NULL if there is
+ * none, or if it has no node affinity.
+ */
 static const json_t *find_near_volume(struct dc_view *view, const struct dc_observation *s)
 {
     const char *name = dc_json_annotation(s->claim, DC_NOTE_NEAR_CLAIM);
@@ -295,7 +314,10 @@ static const char *choose_for_volume(struct dc_view *view, const struct dc_entry
     const json_t *near = find_near_volume(view, s);
     bool is_declared = dc_json_annotation(s->claim, DC_NOTE_PLACEMENT) ||
                        dc_json_label(s->claim, MACHINE_LABEL);
-    /* Spares are quickest to make beside the first cached volume: all who wait for a local copy would end up there. */
+    /*
+     * A PVC that waits for a local copy ignores spares. They appear fastest next to the primary
+     * cached volume, so all PVCs would end up there.
+     */
     struct volume_choice choice = {.near = near,
                                    .spares = e->cache.stays ? NULL : s->cache.spares,
                                    .pod_max = is_declared ? UINT_MAX : POD_CLAIMS_MAX,
@@ -314,7 +336,7 @@ static const char *choose_for_volume(struct dc_view *view, const struct dc_entry
     const char *node = dc_choose_node(view, &needs);
     json_decref(choice.set_in_zone);
     json_decref(choice.ns_in_zone);
-    /* A driver that clones needs no agent there. */
+    /* Use the source's node even without an agent, since a CSI clone needs none. */
     if (choice.stays && !reaches_source(s, dc_view_get(view, DC_KUBE_NODE, NULL, node)))
         node = s->observed.origin.node;
     count_volume(s->observer, s->claim, node);
@@ -367,7 +389,7 @@ struct fill_choice {
     const struct dc_node_tally *tally;
     const json_t *placement;
     struct dc_tally_groups groups;
-    unsigned downloads; /* nodes that read its source */
+    unsigned downloads; /* The number of nodes that are reading the same source. */
     char kept[256];
 };
 
@@ -417,7 +439,7 @@ const char *dc_place_fill(struct dc_view *view, const struct dc_node_needs *need
                                            dc_name(json_array_get(nodes, i))) > 0;
     ranked.rank = rank_for_fill;
     ranked.arg = &choice;
-    ranked.after = all->last_fill; /* idle nodes take turns */
+    ranked.after = all->last_fill; /* Rotate among equally good nodes. */
     ranked.spread = NULL;
     const char *node = dc_choose_node(view, &ranked);
     if (node[0] && strcmp(node, choice.kept) != 0) {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * observe/placement.h - spreads over the nodes what no scheduler places: volumes of claims that do not wait for a
- * pod, and fills of volumes that several nodes can reach.
+ * observe/placement.h - chooses nodes where the scheduler does not: for the volumes of PVCs
+ * that do not wait for a pod, and for fills of volumes that several nodes can reach.
  *
- * A choice counts from the moment at which it is made, so claims that come together see each other. Where volumes
- * are is read from the cluster, so a new controller goes on where the last one has stopped.
+ * Each choice is counted immediately, so concurrent PVCs are spread too. A restarted controller
+ * rebuilds the counts from the API objects.
  */
 #pragma once
 #include <stdbool.h>
@@ -15,27 +15,33 @@
 
 /* --- Volumes --- */
 
-/* Count all claims there are, once the caches are complete. */
+/* Counts all existing PVCs. Call it once, after the watch caches have synced. */
 void dc_placements_load(struct dc_observer *observer, struct dc_view *view);
-/* From then on: a claim, hidden or not, has changed or is gone. */
+/* Updates the counts after any PVC has changed or been deleted. */
 void dc_placements_note(struct dc_observer *observer, struct dc_view *view, const json_t *claim,
                         bool gone);
 
 /*
- * For the claim, which has no node and no hidden claim yet: sets new_node and what goes with it in s->observed.agents, and for a Clone
- * origin.node. needs: what the node must have.
+ * Chooses a node that meets `needs` for a PVC without a selected node or temporary PVC. Sets
+ * `new_node` and the related fields in `s->observed.agents`, and `origin.node` for a Clone.
  */
 void dc_place_volume(struct dc_view *view, struct dc_entry *e,
                      const struct dc_node_needs *needs, struct dc_observation *s);
 
-/* The same node before it is known what the claim is cloned from, as a cache can be brought to any; "": none suits. Borrowed from the view. */
+/*
+ * Chooses a node for a PVC that uses the cache, ignoring where the cached volume is. Returns ""
+ * if none is suitable. The view owns the string.
+ */
 const char *dc_place_cached(struct dc_view *view, const struct dc_entry *e,
                             const struct dc_node_needs *needs, struct dc_observation *s);
 
 /* --- Fills --- */
 
-/* The node from which the volume is to be filled, while the hidden claim names none; "": none suits. Borrowed from the view. */
+/*
+ * Chooses the node that writes a volume. Returns "" if none is suitable. The view owns the
+ * string.
+ */
 const char *dc_place_fill(struct dc_view *view, const struct dc_node_needs *needs,
                           const struct dc_observation *s);
-/* Count the fill that the hidden claim names, until it is over. */
+/* Counts the PVC's fill on its recorded node, or stops counting it once it has ended. */
 void dc_placements_note_fill(const struct dc_observation *s);

@@ -12,7 +12,10 @@
 
 /* The label of a proxy: the UID of the user's PVC. */
 #define LABEL_OWNER DC_PREFIX "provisions-for"
-/* On a requester: its proxy is named after the requester's UID, which each attempt has anew. */
+/*
+ * This annotation makes the proxy PVC take its name from the temporary PVC's UID, which differs
+ * for each attempt.
+ */
 #define ANNOTATION_UNIQUE_NAME DC_PREFIX "unique-proxy-name"
 
 bool dc_request_proxy(json_t *requester, const struct dc_proxy_request *request)
@@ -31,7 +34,9 @@ bool dc_request_proxy(json_t *requester, const struct dc_proxy_request *request)
            dc_json_put(annotations, DC_NOTE_MADE_IN, json_string(request->ns));
 }
 
-/* deploy/rbac/admission-classes.yaml lets us delete no PVC with another name. */
+/*
+ * deploy/rbac/admission-classes.yaml lets us delete a proxy PVC only if its name has this form.
+ */
 static bool is_prefix_and_uid(const char *name, const char *prefix)
 {
     const size_t length = strlen(prefix), uid_length = 36;
@@ -117,7 +122,10 @@ struct dc_proxy_observation dc_inspect_proxy(struct dc_view *view,
     return (struct dc_proxy_observation){f, requester, volume};
 }
 
-/* The PVC that is copied from is provisioned before the temporary PVC exists. */
+/*
+ * Returns the PVC that may need a proxy: the temporary PVC or, before that exists, the copy
+ * source.
+ */
 static const json_t *get_requester(const struct dc_observation *s)
 {
     return s->observed.hidden.ours ? s->hidden : s->copy_source;

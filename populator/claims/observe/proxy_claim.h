@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * observe/proxy_claim.h - the PVC for which a volume is provisioned in place of a temporary PVC.
+ * observe/proxy_claim.h - the PVC for which a volume is provisioned in place of a temporary
+ * PVC.
  *
- * Some StorageClasses derive a directory or a key from the PVC's namespace or name. The temporary
- * PVC (the requester) is then not provisioned itself. A proxy PVC is, in the user's namespace or
- * under a name that no other attempt has, and claims/proxies.c moves its volume to the requester.
+ * Some StorageClasses derive a directory or a key from the PVC's namespace or name. The
+ * temporary PVC (the requester) is then not provisioned itself. A proxy PVC is, in the user's
+ * namespace or under a name that no other attempt has, and claims/proxies.c moves its volume to
+ * the requester.
  *
- * The proxy has the annotations of agents/new_volume.h, so Kubernetes never binds it and no pod can
- * use it.
+ * The proxy has the annotations of agents/new_volume.h, so Kubernetes never binds it and no pod
+ * can use it.
  */
 #pragma once
 #include "observe/observation.h"
@@ -21,7 +23,10 @@ struct dc_proxy_request {
     bool has_unique_name;
 };
 
-/* Marks a temporary PVC, before it is created, as a requester. Returns false without memory. */
+/*
+ * Annotates a new temporary PVC so that its PV is provisioned through a proxy. Returns false if
+ * out of memory.
+ */
 bool dc_request_proxy(json_t *requester, const struct dc_proxy_request *request);
 
 /* Whether a PVC looks like a proxy. Users can forge one. */

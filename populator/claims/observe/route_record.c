@@ -111,7 +111,10 @@ static enum dc_storage derive_storage(const struct dc_observation *s, const json
     if (s->volume && !dc_json_label(s->volume, DC_LABEL_FILLABLE) &&
         dc_volume_is_private(s->volume, class, dc_driver_traits(driver)->isolates_volumes))
         return DC_STORAGE_PRIVATE;
-    /* Only the StorageClass could tell whether the volume is its namespace's directory. */
+    /*
+     * Without the StorageClass, assume that a PV from a proxy PVC is its namespace's shared
+     * directory.
+     */
     return !class && dc_json_annotation(s->hidden, DC_NOTE_MADE_IN) ? DC_STORAGE_SHARED
                                                                     : DC_STORAGE_UNKNOWN;
 }
@@ -124,7 +127,10 @@ struct dc_route dc_route_read(struct dc_view *view, const struct dc_observation 
     if (!parse_route(dc_json_annotation(s->hidden, DC_NOTE_ROUTE), &route))
         route = (struct dc_route){derive_supply(s->hidden), derive_writer(s),
                                   derive_storage(s, class)};
-    /* Later knowledge can only protect more: the class may be replaced before it provisions. */
+    /*
+     * The StorageClass may have been replaced since the route was recorded. Apply only changes
+     * that protect the PV more.
+     */
     if (dc_storage_of_class(view, class, false) == DC_STORAGE_SHARED)
         route.storage = DC_STORAGE_SHARED;
     if (route.storage == DC_STORAGE_PRIVATE &&

@@ -10,13 +10,16 @@
 #define DC_NOTE_ROUTE DC_PREFIX "route"
 
 /*
- * Records the route in the annotations of a new temporary PVC. waiting_node is where an agent waits
- * for an upload in place of a worker pod, or NULL or "". Returns false without memory.
+ * Records the route in the annotations of a new temporary PVC. `waiting_node` is where an agent
+ * waits for an upload instead of a worker pod, or NULL or "". Returns false if out of memory.
  */
 bool dc_route_write(json_t *annotations, struct dc_route route, const char *waiting_node);
 
-/* Reads the route of s->hidden. For a PVC of an older release, it is derived from other annotations. */
+/*
+ * Reads the route of s->hidden. For a PVC of an older release, it is derived from other
+ * annotations.
+ */
 struct dc_route dc_route_read(struct dc_view *view, const struct dc_observation *s);
 
-/* What is known about the storage of a volume that is provisioned in this StorageClass today. */
+/* Returns whether a new volume of this StorageClass gets private or shared storage. */
 enum dc_storage dc_storage_of_class(struct dc_view *view, const json_t *class, bool is_block);

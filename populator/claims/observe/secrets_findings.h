@@ -9,17 +9,18 @@
 struct dc_secrets_findings {
     enum dc_secrets_state state;
     struct dc_credentials have;
-    char volume[DC_UID_SIZE]; /* whose secrets are in it; "": the source's alone */
-    char *problem;            /* a text */
-    bool of_volume;           /* MISSING: the driver of a volume needs it */
-    bool of_login;            /* MISSING: a ServiceAccount has got no login */
+    char volume[DC_UID_SIZE]; /* The UID of the PV whose Secrets are included, or "". */
+    char *problem;            /* Describes what is missing. */
+    bool of_volume;           /* The missing Secret is one that a PV's CSI driver needs. */
+    bool of_login;            /* The ServiceAccount could not obtain credentials. */
     unsigned tries;
     uint64_t at_ms;
 };
 
-/* See claims/secret_changes.h. */
+/* The state of polling for changed Secrets. See claims/secret_changes.h. */
 struct dc_secret_poll {
-    char versions[DC_VERSIONS_SIZE]; /* that the last attempt used; "": not known */
+    /* A hash of the Secret versions that the last attempt used, or "". */
+    char versions[DC_VERSIONS_SIZE];
     unsigned interval_ms;
     uint64_t due_ms;
 };

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/shortage.c - reads what a quota or a provisioner says, and ranks the claims of the cache. */
+/*
+ * observe/shortage.c - parses quota and provisioning errors, and ranks the cache's PVCs for
+ * eviction.
+ */
 #include "observe/shortage.h"
 
 #include <stdio.h>
@@ -9,14 +12,15 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 
-/* A claim that takes longer to go is not waited for. */
+/* How long to wait for an evicted cache PVC to disappear. */
 #define GOING_MS 60000
 
-/* --- What is lacking --- */
+/* --- Parsing quota errors --- */
 
 /*
- * Not our text, and it has no fields (apiserver, plugin/resourcequota): "exceeded quota: NAME, requested: KEY=N,KEY=N, used: ...,
- * limited: ...", with the same keys in each list. *at moves to the next pair. False: the list has ended.
+ * Not our text: the API server's resourcequota plugin reports only "exceeded quota: NAME,
+ * requested: KEY=N,KEY=N, used: ..., limited: ...", with the same keys in each list. Parses one
+ * pair and advances `*at`. Returns false at the end of the list.
  */
 static bool read_amount(const char **at, uint64_t *ret)
 {
@@ -31,7 +35,7 @@ static bool read_amount(const char **at, uint64_t *ret)
     return dc_parse_quantity(text, ret);
 }
 
-/* Whether the quota would take the claim if it were empty. */
+/* Whether the rejected PVC would fit into the quota if nothing else used it. */
 static bool could_fit(const char *refusal)
 {
     const char *wanted = strstr(refusal, "requested: "), *most = strstr(refusal, "limited: ");
@@ -47,12 +51,12 @@ static bool could_fit(const char *refusal)
     return true;
 }
 
-/* --- Who has it --- */
+/* --- Choosing a cache PVC to evict --- */
 
 struct search {
     const struct dc_observation *s;
-    bool of_class;      /* only claims of the same class are in the way */
-    const json_t *node; /* ... and only volumes that it reaches; NULL: any */
+    bool of_class;      /* Consider only PVCs of the same StorageClass. */
+    const json_t *node; /* If set, consider only PVs that this node can reach. */
 };
 
 static bool is_in_the_way(struct dc_view *view, const struct search *in, const json_t *claim)
@@ -71,7 +75,7 @@ static bool is_in_the_way(struct dc_view *view, const struct search *in, const j
            (!in->node || dc_volume_fits_node(volume, in->node));
 }
 
-/* 0: it is not about to go. */
+/* Returns the wall time at which a cache PVC was deleted or marked for eviction, or 0. */
 static int64_t find_going_ms(const json_t *claim)
 {
     int64_t ms;
@@ -83,7 +87,7 @@ static int64_t find_going_ms(const json_t *claim)
                : 0;
 }
 
-/* In the order of the cache's own evictions. */
+/* The value of a cache PVC, lowest first. The cache controller evicts in the same order. */
 enum worth { FAILED, EMPTY_SPARE, SPARE, COPY, VOLUME, IN_USE };
 
 static enum worth find_worth(struct dc_view *view, const json_t *claim)

@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * observe/shortage.h - whether a claim gets no volume for want of room, and what the cache could give up for it.
+ * observe/shortage.h - detects that a PVC lacks quota or storage, and finds a cache PVC to
+ * evict for it.
  *
- * Cache claims count against a ResourceQuota of the hidden namespace, twice while they are filled, and spares take storage.
+ * Cache PVCs count against the ResourceQuota of the volumes namespace, and count twice while
+ * they are being populated. Spares also use up storage.
  */
 #pragma once
 #include "observe/observation.h"
 
-/* After the plan. refusal: of the claim that it is to create or expand in the hidden namespace; NULL: there is none. */
+/*
+ * Sets `s->observed.shortage`. `refusal` is the API server's error for creating or expanding a
+ * PVC in the volumes namespace, or NULL.
+ */
 void dc_observe_shortage(struct dc_view *view, const char *refusal, struct dc_observation *s);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/slots.c - see slots.h. */
+/* observe/slots.c - limits how many volumes Decant attaches to a node. */
 #include "observe/slots.h"
 
 #include <stdio.h>
@@ -22,7 +22,10 @@ static bool wants_slot(const struct dc_observation *s)
     return o->hidden.sends || !dc_upload_is(s);
 }
 
-/* The scheduler picks a worker's node, so all candidates form one pool, named after the first. */
+/*
+ * Adds up the attach limits of all nodes that can reach the PV, since the scheduler may put a
+ * worker pod on any of them. Returns the first node's name as the pool's key.
+ */
 static const char *count_pool(struct dc_view *view, const json_t *volume, const char *driver,
                               struct dc_attach_slots *ret)
 {
@@ -40,7 +43,10 @@ static const char *count_pool(struct dc_view *view, const json_t *volume, const 
     return first;
 }
 
-/* A fill can fail for days, and must not use up the share of the others meanwhile. */
+/*
+ * A fill can keep failing for days, and must not count against the slots of healthy fills
+ * meanwhile.
+ */
 static bool is_failing(const struct dc_observed *o)
 {
     return o->idle >= FAILED_TRIES || o->secrets.state == DC_SECRETS_MISSING ||
@@ -81,7 +87,10 @@ void dc_observe_slots(const struct dc_view *view, struct dc_observation *s)
         slots = dc_count_attach_slots(&quiet, driver, place);
 
     const size_t ours = DC_MAX((size_t)dc_tally_count(tally, all, place), slots.used_by_us);
-    /* One of them still counts, so that the last slot stays free. */
+    /*
+     * Failing fills are not counted as ours, except that one fill always is, so that the node's
+     * last slot stays free.
+     */
     const size_t excused =
         ours > 0 ? DC_MIN((size_t)dc_tally_count(tally, failing, place), ours - 1) : 0;
 

@@ -2,8 +2,8 @@
 /*
  * observe/slots.h - reserves attach slots for fills, so that they leave room for users' pods.
  *
- * A PVC holds its reservation from just before its VolumeAttachment or worker pod is created until
- * that is gone. The caches alone would let many PVCs take the same free slot at once.
+ * A PVC holds its reservation from just before its VolumeAttachment or worker pod is created
+ * until that is gone. The caches alone would let many PVCs take the same free slot at once.
  */
 #pragma once
 #include "observe/observation.h"

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * observe/snapshot.c - builds our snapshot and its content, and finds which one is for a claim, how far it is, and who else needs it.
+ * observe/snapshot.c - builds a Clone's temporary snapshot, and observes its state and its
+ * other users.
  *
- * One that was taken of an earlier source of the Clone is of no use to the claim: it is deleted, or left to those who still
- * need it, and the claim gets another one.
+ * If the Clone's source has changed, the old snapshot is deleted or left to its other users,
+ * and the PVC gets a new one.
  *
- * The names of Secrets in a class may be templates, which snapshot-controller fills in from the snapshot that it sees: a
- * hidden one, where we make it. external-snapshotter v8, GetSecretReference().
+ * Secret names in a VolumeSnapshotClass can be templates, which would be expanded for our
+ * temporary snapshot instead of the user's (external-snapshotter v8, GetSecretReference()).
  */
 #include "observe/snapshot.h"
 
@@ -20,7 +21,7 @@
 #include "kube/patch.h"
 #include "observe/grants.h"
 
-/* --- Secrets that a VolumeSnapshotClass names --- */
+/* --- The Secrets of a VolumeSnapshotClass --- */
 
 #define SNAPSHOTTER      "csi.storage.k8s.io/snapshotter-secret-"
 #define SNAPSHOTTER_LIST "csi.storage.k8s.io/snapshotter-list-secret-"
@@ -53,17 +54,23 @@ bool dc_class_lists_with_secret(const json_t *class)
     return get_parameter(class, SNAPSHOTTER_LIST, "name")[0] != '\0';
 }
 
-/* --- The two objects --- */
+/* --- Building the VolumeSnapshot and its content --- */
 
 #define CONTENT_VERSION DC_SNAPSHOT_GROUP "/v1"
 
-/* Which node's csi-snapshotter takes it (--node-deployment); the others do not ask. */
+/*
+ * With --node-deployment, this label selects the node whose csi-snapshotter handles the
+ * snapshot.
+ */
 #define MANAGED_BY "snapshot.storage.kubernetes.io/managed-by"
-/* Of CreateSnapshot too, in spite of their names. external-snapshotter v8, pkg/utils/util.go. */
+/*
+ * Despite their names, these annotations also apply to CreateSnapshot (external-snapshotter v8,
+ * pkg/utils/util.go).
+ */
 #define SECRET_NAME      "snapshot.storage.kubernetes.io/deletion-secret-name"
 #define SECRET_NAMESPACE "snapshot.storage.kubernetes.io/deletion-secret-namespace"
 
-/* The UID is one of 36 characters: the name has room for four more and a dash. */
+/* After the 36-character UID, the name has room for a dash and four more characters. */
 const char *dc_shared_snapshot_name(const char *uid, const char *origin,
                                     char ret[DC_SHARED_SNAPSHOT_NAME_SIZE])
 {
@@ -110,7 +117,10 @@ bool dc_shared_snapshot_is_ours(const json_t *object, const char *volumes_ns, co
     return (*ret)[0] && strlen(*ret) < DC_SHARED_SNAPSHOT_NAME_SIZE;
 }
 
-/* The content of a claim has the Secret by which csi-snapshotter takes and deletes the snapshot. */
+/*
+ * If the source is a PVC, the content is annotated with the Secret that csi-snapshotter needs
+ * to create and delete the snapshot.
+ */
 static json_t *make_metadata(const struct dc_shared_snapshot_spec *spec, const char *ns,
                              const char *name)
 {
@@ -135,7 +145,11 @@ int dc_shared_snapshot_make(const struct dc_shared_snapshot_spec *spec, json_t *
     if (spec->snapshot)
         body = json_pack("{s{ss}}", "source", "volumeSnapshotContentName",
                          dc_shared_snapshot_content_name(spec->name, NULL, content));
-    else /* there is no such claim, so that nobody else can make the content */
+    else
+        /*
+         * Reference a PVC that does not exist, so that snapshot-controller cannot create the
+         * content.
+         */
         body = json_pack("{s{ss} ss}", "source", "persistentVolumeClaimName", spec->name,
                          "volumeSnapshotClassName",
                          dc_json_text_or_empty(spec->class, "metadata.name"));
@@ -156,7 +170,10 @@ static json_t *content_of_snapshot(const struct dc_shared_snapshot_spec *spec, j
 {
     const json_t *theirs = spec->origin_volume;
     const char *mode = dc_json_str(theirs, "spec.sourceVolumeMode");
-    /* Without its class, csi-snapshotter would look at the snapshot without credentials. */
+    /*
+     * Without the VolumeSnapshotClass, csi-snapshotter would call ListSnapshots without
+     * credentials.
+     */
     const char *class = dc_class_lists_with_secret(spec->class)
                             ? dc_json_str(spec->class, "metadata.name")
                             : NULL;
@@ -204,18 +221,21 @@ int dc_shared_snapshot_make_content(const struct dc_shared_snapshot_spec *spec,
     return 0;
 }
 
-/* --- As the plan sees it --- */
+/* --- Observing the snapshot --- */
 
-/* csi-snapshotter has it on a content from before CreateSnapshot until that is answered. */
+/* csi-snapshotter sets this annotation on a content while CreateSnapshot is in progress. */
 #define BEING_CREATED "snapshot.storage.kubernetes.io/volumesnapshot-being-created"
-/* csi-provisioner 6.3 leaves this finalizer after a restore that has failed, until it looks for such, every 5 minutes. */
+/*
+ * csi-provisioner 6.3 leaves this finalizer behind after a failed restore, until its next
+ * sweep, which runs every 5 minutes.
+ */
 #define BEING_RESTORED "provisioner.storage.kubernetes.io/volumesnapshot-as-source-protection"
-/* How long who was given a snapshot by another claim waits for it to appear. */
+/* How long a PVC waits for a snapshot that another PVC is creating to appear. */
 #define SHARED_MS 10000u
-/* How long an earlier snapshot of the same claim holds up the next one. */
+/* How long an unfinished snapshot delays the next snapshot of the same PVC. */
 #define TURN_MS 600000
 
-/* Whether it was taken of the claim, or handed on from the snapshot, with this UID. */
+/* Whether the snapshot's source is the PVC or VolumeSnapshot with this UID. */
 static bool is_of(const json_t *object, const char *uid)
 {
     const char *of = dc_json_annotation(object, DC_NOTE_ORIGIN);
@@ -223,7 +243,9 @@ static bool is_of(const json_t *object, const char *uid)
     return of && strcmp(of, uid) == 0;
 }
 
-/* Whether the Clone of claim u names what has this UID, and may. */
+/*
+ * Whether the Clone of PVC `u` references the object with this UID, and is allowed to read it.
+ */
 static bool names_origin(struct dc_view *view, const json_t *u, const char *uid)
 {
     const char *ns = dc_source_namespace(u, view->config->volumes_ns);
@@ -252,7 +274,7 @@ static bool has_source(const json_t *cached, const json_t *source, bool shared)
            dc_cache_label_is(cached, DC_LABEL_CACHE_SOURCE, hash);
 }
 
-/* Whether that is a cached volume of the source of claim u. */
+/* Whether `uid` identifies a usable cached volume for the source of PVC `u`. */
 static bool is_cached_for(struct dc_view *view, const json_t *u, const char *uid)
 {
     const json_t *cached = dc_view_by_uid(view, DC_KUBE_PVC, uid);
@@ -267,7 +289,10 @@ static bool is_cached_for(struct dc_view *view, const json_t *u, const char *uid
     return has_source(cached, source, false) || has_source(cached, source, true);
 }
 
-/* Whether a claim that is_served() denies needs this snapshot: its volume is being made from it, or is to be, unless it is spoilt. */
+/*
+ * Whether an unfinished PVC still needs the snapshot: it is being restored from it, or will be
+ * unless the snapshot is inconsistent.
+ */
 static bool needs_snapshot(struct dc_view *view, const char *uid, const json_t *object,
                            bool spoilt)
 {
@@ -286,7 +311,7 @@ static bool needs_snapshot(struct dc_view *view, const char *uid, const json_t *
     return !spoilt && names_origin(view, u, of ? of : "");
 }
 
-/* By UID, claims without a volume; by name, temporary PVCs whose attempt has ended. */
+/* Indexes unbound PVCs by UID, and temporary PVCs that have succeeded or failed by name. */
 static void add_progress_keys(const json_t *claim, struct dc_keys *ret)
 {
     if (dc_json_is_deleting(claim))
@@ -300,7 +325,10 @@ static void add_progress_keys(const json_t *claim, struct dc_keys *ret)
         dc_keys_add(ret, dc_namespace(claim), dc_name(claim));
 }
 
-/* It is gone, or has its data. No claim is unpacked: each of hundreds of members asks this of all the others. */
+/*
+ * Whether the PVC is deleted, bound, or done with its attempt. This uses only an index, because
+ * each of hundreds of PVCs checks all the others.
+ */
 static bool is_served(struct dc_view *view, const char *uid)
 {
     static const struct dc_index progress = {DC_KUBE_PVC, add_progress_keys};
@@ -311,7 +339,10 @@ static bool is_served(struct dc_view *view, const char *uid)
                          dc_hidden_claim_name(uid, name)) > 0;
 }
 
-/* Each of them looks again when its own need ends, and the last one deletes: so none is woken by the others. */
+/*
+ * Whether another PVC still needs the snapshot. Each PVC checks this when it finishes and the
+ * last one deletes the snapshot, so they need not wake each other.
+ */
 static bool is_shared(const struct dc_view *view, const char *uid, const json_t *object,
                       bool spoilt)
 {
@@ -328,7 +359,10 @@ static bool is_shared(const struct dc_view *view, const char *uid, const json_t 
     return false;
 }
 
-/* An index does not know the hidden namespace, so the one that an object names is part of its keys. */
+/*
+ * Returns the namespace of a snapshot or its content. It is part of the index keys, because an
+ * index function cannot read the configured volumes namespace.
+ */
 static const char *namespace_of(const json_t *object)
 {
     return dc_namespace(object)[0]
@@ -345,7 +379,7 @@ static void add_untaken_key(const json_t *snapshot, struct dc_keys *ret)
         dc_keys_add(ret, namespace_of(snapshot), dc_json_annotation(snapshot, DC_NOTE_ORIGIN));
 }
 
-/* By its age, or by the error of its content. */
+/* Whether the snapshot has failed, or is taking too long. */
 static bool is_stuck(struct dc_view *view, const json_t *snapshot)
 {
     char name[DC_CONTENT_NAME_SIZE];
@@ -360,7 +394,7 @@ static bool is_stuck(struct dc_view *view, const json_t *snapshot)
             view->wall_ms - created_ms > TURN_MS);
 }
 
-/* A snapshot of the same claim that is not yet taken, and may be soon. */
+/* Whether another snapshot of the same source is in progress and not stuck. */
 static bool is_busy(struct dc_view *view, const char *origin)
 {
     static const struct dc_index untaken = {DC_KUBE_SNAPSHOT, add_untaken_key};
@@ -428,13 +462,19 @@ static void add_member_keys(const json_t *object, struct dc_keys *ret)
 {
     const char *name;
 
-    /* The content of a claim's snapshot goes with that, and is not looked for by itself. */
+    /*
+     * The content of a PVC's snapshot is deleted with that snapshot, so it needs no index
+     * entry.
+     */
     if (dc_shared_snapshot_is_ours(object, namespace_of(object), &name) &&
         !dc_json_at(object, "spec.source.volumeHandle"))
         dc_add_member_keys(object, namespace_of(object), ret);
 }
 
-/* The name of a snapshot that is for the claim; "": none. origin: of that alone; NULL: of any. */
+/*
+ * Returns the name of a snapshot that lists this PVC as a user, or "". Unless `origin` is NULL,
+ * the snapshot must have that source.
+ */
 static const char *find_snapshot(struct dc_view *view, const char *uid, const char *origin)
 {
     static const struct dc_index indexes[] = {{DC_KUBE_SNAPSHOT, add_member_keys},
@@ -462,7 +502,10 @@ void dc_entry_take_snapshot(struct dc_entry *e, const char *name)
     (void)snprintf(e->snapshot.name, sizeof e->snapshot.name, "%s", name);
 }
 
-/* One that was asked for is on its way until it is seen. After a crash there may be two: one after the other is taken down. */
+/*
+ * Finds the PVC's snapshot. A requested snapshot is waited for until it appears. A crash can
+ * leave two, which are then handled one after the other.
+ */
 static void follow_snapshot(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
 {
     observe_snapshot(view, e, s);
@@ -519,13 +562,15 @@ void dc_observe_clone_snapshot(struct dc_view *view, struct dc_entry *e,
     struct dc_asked_snapshot *asked = get_asked(s);
     bool waits = u->exists && !u->deleting && !u->volume_name[0];
 
-    /* A claim is not reconciled before its requests are answered. */
+    /* This PVC's create request has completed, or the PVC would not be reconciled yet. */
     if (strcmp(asked->claim, e->uid) == 0)
         asked->until_ms = 0;
     if (dc_is_cache_snapshot(e->snapshot.name))
         dc_entry_take_snapshot(e, "");
     follow_snapshot(view, e, s);
-    /* That one goes later, and the claim need not wait for it. */
+    /*
+     * The snapshot of an earlier source is deleted later, and the PVC need not wait for that.
+     */
     if (waits && h->other && (h->shared || h->taking || h->deleting)) {
         dc_entry_take_snapshot(e, find_snapshot(view, e->uid, o->uid));
         observe_snapshot(view, e, s);

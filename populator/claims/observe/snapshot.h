@@ -1,74 +1,91 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * observe/snapshot.h - the snapshot in the hidden namespace that a Clone goes through.
+ * observe/snapshot.h - the temporary snapshot through which a Clone is made.
  *
- * A driver can restore a snapshot of the hidden claim's own namespace only, so one is made there:
- *     of a VolumeSnapshot   a content (Retain) with the handle of the other's content, and a
- *                           VolumeSnapshot that names it. The content is made first.
- *     of a claim            a VolumeSnapshot, and the content (Delete) that snapshot-controller would
- *                           make for it, with the handle of the claim's volume, which is not of this
- *                           namespace. csi-snapshotter takes the snapshot. The content is made second,
- *                           as its name has the UID of the other.
- * Both have our label, and say in an annotation which claim they are for.
+ * A PVC can be restored only from a snapshot in its own namespace, so Decant creates one in the
+ * volumes namespace.
  *
- * A cached volume never changes, so it has one snapshot for all PVCs. That snapshot is owned by the
- * cached volume's PVC, and is deleted with it.
+ * To clone a VolumeSnapshot, it first creates a VolumeSnapshotContent with the same handle and
+ * the policy Retain, and then a VolumeSnapshot that references it.
+ *
+ * To clone a PVC, it first creates the VolumeSnapshot. It then creates the content that
+ * snapshot-controller would, named after the snapshot's UID, with the policy Delete and the
+ * handle of the source PV. csi-snapshotter takes the snapshot.
+ *
+ * Both objects have our label, and an annotation that lists the PVCs that use them. A cached
+ * volume never changes, so it has a single snapshot, which is owned by its PVC and deleted with
+ * it.
  */
 #pragma once
 #include "base/text/json.h"
 #include "decant/err.h"
 #include "observe/observation.h"
 
-#define DC_CLONE_MEMBERS_MAX \
-    500 /* The claim's that share one snapshot: 37 bytes each in an annotation */
+/* The most PVCs that share one snapshot. Each takes 37 bytes in an annotation. */
+#define DC_CLONE_MEMBERS_MAX 500
 
 /*
- * "clone-<uid>-<beginning of origin's>": the VolumeSnapshot that is made when the claim is the first who needs
- * it. What is of an earlier source may still be there, under another name.
+ * Returns the name for a snapshot that the PVC `uid` creates: "clone-UID-" and the start of the
+ * source's UID. The suffix distinguishes it from the snapshot of an earlier source.
  */
 const char *dc_shared_snapshot_name(const char *uid, const char *origin,
                                     char ret[DC_SHARED_SNAPSHOT_NAME_SIZE]);
 
 /* Whether this is the name of a cached volume's snapshot. */
 bool dc_is_cache_snapshot(const char *name);
-/* Whether that is a name for one of this origin: another claim's turn may have made it. */
+/* Whether the snapshot's name has the suffix for the source with the UID `origin`. */
 bool dc_shared_snapshot_is_named(const char *name, const char *origin);
 
-/* Whether a snapshot or content is one of ours; then *ret is the name of the snapshot. */
+/*
+ * Whether Decant created this VolumeSnapshot or VolumeSnapshotContent. If so, `*ret` is the
+ * snapshot's name.
+ */
 bool dc_shared_snapshot_is_ours(const json_t *object, const char *volumes_ns, const char **ret);
 
-/* From now on this is the snapshot for the claim; "": none. */
+/* Assigns the snapshot with this name to the entry. "" clears it. */
 void dc_entry_take_snapshot(struct dc_entry *e, const char *name);
-/* The claim creates a snapshot. Until the answer, others of that origin wait to share the next. */
+/*
+ * Records that a snapshot is being created, so that other PVCs with the same source wait and
+ * share the next one.
+ */
 void dc_note_asked_snapshot(const struct dc_entry *e, const struct dc_observation *s);
-/* Our snapshot as the plan sees it. What the Clone names is in *s already. */
+/* Observes the PVC's temporary snapshot. The Clone's source must have been observed already. */
 void dc_observe_clone_snapshot(struct dc_view *view, struct dc_entry *e,
                                struct dc_observation *s);
 
-/* Whether a VolumeSnapshotClass names Secrets by the snapshot. */
+/* Whether a VolumeSnapshotClass has templates in the name or namespace of its Secret. */
 bool dc_class_names_snapshot(const json_t *class);
-/* The Secret for taking and deleting snapshots; false: there is none. Borrowed. */
+/*
+ * Gets the Secret for creating and deleting snapshots, or returns false. The strings point into
+ * `class`.
+ */
 bool dc_class_snapshotter(const json_t *class, const char **ret_name, const char **ret_ns);
-/* Whether csi-snapshotter needs one to look at a snapshot, which it finds by the class. */
+/* Whether the VolumeSnapshotClass specifies a Secret for ListSnapshots. */
 bool dc_class_lists_with_secret(const json_t *class);
 
-/* What both objects are made of. */
+/* The input for building a temporary VolumeSnapshot and its VolumeSnapshotContent. */
 struct dc_shared_snapshot_spec {
-    const char *volumes_ns, *name; /* of our snapshot */
-    const char *members;           /* UIDs with blanks between */
-    const json_t *origin;          /* the claim, or the other snapshot */
-    const json_t *origin_volume;   /* its PersistentVolume, or its content */
-    const json_t *class;           /* VolumeSnapshotClass: of a claim's; of the other content,
-                                      NULL when it has none, or that is gone       */
-    const char *node;              /* from where the volume can be reached; "": any */
+    const char *volumes_ns, *name; /* The namespace and name of the new snapshot. */
+    const char *members;  /* The space-separated UIDs of the PVCs that use the snapshot. */
+    const json_t *origin; /* The source PVC or VolumeSnapshot. */
+    const json_t *origin_volume; /* The source's PV or VolumeSnapshotContent. */
+    /* The VolumeSnapshotClass. It may be NULL if the source is a snapshot. */
+    const json_t *class;
+    const char *node; /* A node that can reach the source, or "" for any. */
     bool snapshot;
 };
-/* *ret is a new reference. snapshot_uid: of a claim only. DC_BAD_INPUT, DC_NO_MEMORY. */
+/*
+ * These return a new object in `*ret`, or fail with DC_NO_MEMORY. `snapshot_uid` is used only
+ * if the source is a PVC.
+ */
 int dc_shared_snapshot_make(const struct dc_shared_snapshot_spec *spec, json_t **ret,
                             struct dc_err *err);
 int dc_shared_snapshot_make_content(const struct dc_shared_snapshot_spec *spec,
                                     const char *snapshot_uid, json_t **ret, struct dc_err *err);
-/* Its name; of a claim it needs the snapshot's UID. */
+/*
+ * The content is named after `snapshot_uid` if the source is a PVC. Otherwise pass NULL, and it
+ * is named after the snapshot.
+ */
 #define DC_CONTENT_NAME_SIZE (DC_SHARED_SNAPSHOT_NAME_SIZE + 16)
 const char *dc_shared_snapshot_content_name(const char *name, const char *snapshot_uid,
                                             char ret[DC_CONTENT_NAME_SIZE]);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/successor.c - see successor.h. */
+/*
+ * observe/successor.c - observes the pod and the VolumeAttachment that may take over our
+ * attachment.
+ */
 #include "observe/successor.h"
 
 #include <string.h>
@@ -58,7 +61,10 @@ static enum dc_successor get_state(const json_t *theirs)
         return DC_SUCCESSOR_NONE;
     if (dc_json_bool(theirs, "status.attached"))
         return DC_SUCCESSOR_ATTACHED;
-    /* After any other error, a retry could succeed just before our detach takes the disk away. */
+    /*
+     * Only two errors are final. After any other, a retry could succeed just before our detach
+     * takes the disk away.
+     */
     const char *error = dc_json_text_or_empty(theirs, "status.attachError.message");
 
     /* Not our text: external-attacher records the gRPC status of the driver. */

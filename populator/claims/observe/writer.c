@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/writer.c - compares the recorded writer of a volume with the cluster's nodes and pods. */
+/*
+ * observe/writer.c - compares the recorded writer of a volume with the cluster's nodes and
+ * pods.
+ */
 #include "observe/writer.h"
 
 #include <string.h>
@@ -26,7 +29,10 @@ static bool is_writer_lost(struct dc_view *view, const struct dc_observed *o, bo
     return dc_node_gone(node) && (is_on_node || o->worker.state == DC_WORKER_NONE);
 }
 
-/* Kubernetes would attach a ReadWriteMany volume to a second node without waiting for the detach. */
+/*
+ * Kubernetes would attach a ReadWriteMany volume to a second node without waiting for the
+ * detach.
+ */
 static bool can_be_fenced(const struct dc_observation *s)
 {
     return s->observed.attachment.needed &&
@@ -74,7 +80,10 @@ const char *dc_find_healthy_node(struct dc_view *view, const struct dc_observati
                : NULL;
 }
 
-/* A try that fails early, or an agent that has restarted, does not report what was stored before. */
+/*
+ * A try that fails early, or an agent that has restarted, does not report what was stored
+ * before.
+ */
 static bool is_nothing_stored(const struct dc_observation *s)
 {
     const struct dc_observed *o = &s->observed;
@@ -130,6 +139,8 @@ void dc_observe_writer(struct dc_view *view, struct dc_observation *s)
     const json_t *container = dc_find_worker_status(s->worker);
 
     w->unrecorded = state == DC_WORKER_RUNS && strcmp(dc_text(recorded), o->worker.node) != 0;
-    /* The pod garbage collector marks pods as failed, but only kubelet reports on containers. */
+    /*
+     * The pod garbage collector marks pods as failed, but only kubelet reports on containers.
+     */
     w->exited = state == DC_WORKER_ENDED && dc_json_at(container, "state.terminated");
 }

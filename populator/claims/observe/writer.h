@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-/* observe/writer.h - who was last asked to write a volume, and what has become of it. */
+/* observe/writer.h - observes the agent or worker pod that was last asked to write a volume. */
 #pragma once
 #include "observe/observation.h"
 
 /*
- * On the temporary PVC: the node of the last worker pod that was allowed to write, or "" once that
- * pod is known to have stopped. The default is DC_NOTE_NODE. The pod itself is no record, because
- * Kubernetes removes the pods of a lost node while they run.
+ * On the temporary PVC: the node of the last worker pod that was allowed to write, or "" once
+ * that pod is known to have stopped. The default is DC_NOTE_NODE. The pod itself is no record,
+ * because Kubernetes removes the pods of a lost node while they run.
  */
 #define DC_NOTE_WRITER_NODE DC_PREFIX "writer-node"
 /* On the temporary PVC: a generation before which no try has stored any data. */
 #define DC_NOTE_EMPTY_BEFORE DC_PREFIX "empty-before"
-/* On the temporary PVC: it has to be discarded, even if the reason has passed. */
+/* On the temporary PVC: the attempt must be discarded, even if the cause has gone away. */
 #define DC_NOTE_GIVEN_UP DC_PREFIX "given-up"
 
-/* Call it after the worker pod and the fill have been observed. */
+/* Sets `s->observed.writer`. Call it after the worker pod and the fill have been observed. */
 void dc_observe_writer(struct dc_view *view, struct dc_observation *s);
 
 /* A node that may get the PVC's next volume, and on which no attempt has failed; or NULL. */

@@ -4,7 +4,7 @@
 
 #include "plan/steps.h"
 
-/* If so many new volumes in a row are not empty, the next one will not be either. */
+/* If this many new volumes in a row are not empty, the next one will not be empty either. */
 #define VOLUMES_TRIED 3
 
 bool dc_may_contain_own_files(struct dc_attempt attempt)
@@ -14,8 +14,8 @@ bool dc_may_contain_own_files(struct dc_attempt attempt)
     if (p->route.supply == DC_SUPPLY_STATIC)
         return p->reuses_volume;
     /*
-     * The generation stays if a worker was deleted while no controller ran, and if an agent has
-     * stopped in order, as for an upgrade.
+     * There may have been an earlier try even in generation 1: if a worker pod was deleted
+     * while no controller was running, or if an agent shut down cleanly, as in an upgrade.
      */
     return (p->generation > 1 || dc_writer_is_pod(p->route.writer) ||
             attempt.agent_was_replaced) &&
@@ -30,7 +30,10 @@ static bool has_unexplained_files(struct dc_attempt attempt)
         return true;
     if (attempt.fill->state != DC_FILL_FAILED || !plan_same(attempt.fill->reason, not_empty))
         return false;
-    /* Files that an earlier try has completed may have been with the user since. */
+    /*
+     * Even files from an earlier try may have reached the user, unless the PV is known to be
+     * unused.
+     */
     return attempt.volume->history != DC_HISTORY_UNUSED ||
            attempt.hidden->route.storage != DC_STORAGE_PRIVATE ||
            !dc_may_contain_own_files(attempt);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/disposal.h - what becomes of the volume of an attempt that is given up (I20).
+ * plan/disposal.h - decides what happens to the PV of an abandoned attempt (I20).
  *
- * The decision sees only the temporary PVC with its recorded route, the PV, and the writer's
+ * The decision uses only the temporary PVC with its recorded route, the PV, and the writer's
  * report. It cannot depend on the user's PVC or on the StorageClass, which may be gone.
  */
 #pragma once
@@ -35,7 +35,7 @@ struct dc_permit dc_judge_attempt(struct dc_attempt attempt);
 enum dc_disposal dc_choose_disposal(struct dc_attempt attempt);
 
 /*
- * Whether files in the volume may come from an earlier try whose record was lost with its pod or
- * node. A writer cannot tell those from the files of others, but trying another volume can.
+ * Whether files in the volume may come from an earlier try whose record was lost with its pod
+ * or node. A writer cannot tell those from the files of others, but trying another volume can.
  */
 bool dc_may_contain_own_files(struct dc_attempt attempt);

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/observed.h - what the controller knows about one user's claim, as plain data.
+ * plan/observed.h - the plan's input: everything that the controller knows about one PVC, as
+ * plain data.
  *
- * Strings are borrowed and
- * never NULL, "" where there is none, unless said otherwise. An observation may be stale.
+ * Strings are borrowed. A missing string is "" rather than NULL, unless stated otherwise. An
+ * observation may be stale.
  */
 #pragma once
 #include <stdbool.h>
@@ -16,25 +17,27 @@
 #include "plan/observed_worker.h"
 #include "plan/route.h"
 
-/* The claim. */
+/* The user's PVC. */
 struct dc_obs_claim {
-    bool exists; /* an object with this UID; all else is void when not */
+    bool exists; /* A PVC with this UID exists. */
     bool deleting, finalizer, lost, bind_completed, block, selector;
-    bool read_only;       /* its only access mode is ReadOnlyMany */
-    bool used;            /* deleting: a pod has it */
-    bool announced;       /* the cluster has written on it which provisioner is to serve it */
-    bool immediate;       /* annotation: do not wait for a consumer */
-    bool misnamed;        /* its source was named in dataSource, which the API server dropped */
-    bool cross_namespace; /* ... or in dataSourceRef with a namespace, which it drops too */
+    bool read_only; /* The only access mode is ReadOnlyMany. */
+    bool used;      /* The PVC is terminating, and a pod still references it. */
+    bool announced; /* Kubernetes has set the storage-provisioner annotation. */
+    bool immediate; /* An annotation requests populating without waiting for a consumer. */
+    bool misnamed;  /* The API server dropped the PVC's source, for example from dataSource. */
+    bool cross_namespace; /* The source was dropped because dataSourceRef had a namespace. */
     const char *ns, *name, *uid;
     const char *volume_name;
     const char *source_kind, *source_name, *source_ns;
-    const char *class_name;            /* NULL: not set (yet); "": no dynamic provisioning */
-    const char *attributes;            /* volumeAttributesClassName */
-    const char *selected_node, *retry; /* the scheduler's choice; a person's wish */
-    const char *accepted_volume;       /* The PV that the user takes as it is, or "". */
+    const char *class_name; /* NULL if unset. "" disables dynamic provisioning. */
+    const char *attributes; /* The volumeAttributesClassName. */
+    /* The values of the selected-node and retry annotations. */
+    const char *selected_node, *retry;
+    /* The PV that the user has agreed to take with its present content, or "". */
+    const char *accepted_volume;
     uint64_t request_bytes;
-    uint64_t deleting_ms; /* since when it is seen to be deleting; 0: it is not */
+    uint64_t deleting_ms; /* When the PVC was first seen terminating, or 0. */
 };
 
 /* What the driver's clone of a Block volume contains beyond the size of its source. */
@@ -47,11 +50,11 @@ enum dc_clone_tail {
 /* The PVC's StorageClass and its CSI driver. The route is chosen from this. */
 struct dc_obs_class {
     bool exists, wait_for_consumer;
-    bool expands;    /* allowVolumeExpansion */
+    bool expands;    /* The value of allowVolumeExpansion. */
     bool csi;        /* The CSI driver is installed. */
-    bool fronted;    /* The PVC references the front class of this one. */
-    bool is_static;  /* Administrators create its volumes by hand. */
-    bool per_tenant; /* Its volumes must be provisioned in the PVC's namespace. */
+    bool fronted;    /* The PVC references this StorageClass through its front class. */
+    bool is_static;  /* The StorageClass has no provisioner, only static PVs. */
+    bool per_tenant; /* PVs must be provisioned for a PVC in the user's namespace. */
     bool direct;     /* Agents may call the driver. Otherwise worker pods write. */
     bool listed;     /* An administrator has chosen direct mode, which rules out a fallback. */
     /* With the usual name, this attempt could get the same storage as an earlier one. */
@@ -64,10 +67,11 @@ struct dc_obs_class {
     enum dc_storage storage;
     enum dc_clone_tail clone_tail;
     const char *provisioner;
-    const char *secret;    /* The parameter that selects a Secret by the PVC's name, or "". */
-    const char *shared;    /* The parameter that puts several volumes in one place, or "". */
-    const char *marked;    /* A static volume that the PVC can have, or "". */
-    uint64_t header_bytes; /* The space that encryption takes of a device. */
+    const char *secret; /* The parameter that selects a Secret by the PVC's name, or "". */
+    const char *shared; /* The parameter that puts several volumes in one place, or "". */
+    /* The name of a suitable static PV that is labelled as fillable, or "". */
+    const char *marked;
+    uint64_t header_bytes; /* The size of the encryption header on a block device. */
 };
 
 /* The proxy PVC, while a temporary PVC waits for its volume. See observe/proxy_claim.h. */
@@ -78,7 +82,10 @@ struct dc_obs_proxy {
     unsigned failures;
 };
 
-/* The hidden claim. What we wrote on it is truth: users have no rights there. */
+/*
+ * The state of the temporary PVC. Its annotations can be trusted, because users have no
+ * permissions in its namespace.
+ */
 enum dc_hidden_claim_phase {
     DC_HIDDEN_CLAIM_PENDING,
     DC_HIDDEN_CLAIM_BOUND,
@@ -86,113 +93,129 @@ enum dc_hidden_claim_phase {
 };
 struct dc_obs_hidden_claim {
     bool exists;
-    bool ours; /* exists, and is labelled by us for this claim */
+    bool ours; /* The temporary PVC exists, and has our labels for this user's PVC. */
     bool deleting, finalizer;
-    bool used; /* deleting: a pod has it */
+    bool used; /* The temporary PVC is terminating, and a pod still references it. */
     uint64_t deleted_for_ms;
     struct dc_route route;
-    bool replays; /* The worker mounts the source writable, to replay its journal. */
-    bool expands; /* it was made with the size of its snapshot, and is to grow to the claim's */
+    bool replays;       /* The worker mounts the source writable, to replay its journal. */
+    bool expands;       /* The volume is restored at the snapshot's size, and then expanded. */
     bool reuses_volume; /* An earlier attempt for this PVC has written its static volume. */
-    bool awaits;        /* Pending until we have named the volume that is made for it */
-    bool deferred;      /* ... and none is made before somebody sends an upload */
+    /* The temporary PVC stays unbound until we set its volumeName to the new PV. */
+    bool awaits;
+    bool deferred; /* No PV is provisioned until an upload starts. */
     enum dc_hidden_claim_phase phase;
     const char *uid, *volume_name, *selected_node;
-    const char *node; /* where the fill runs, or is to run */
+    const char *node; /* The node on which the fill runs or will run. */
     uint64_t request_bytes;
-    int64_t generation;     /* fencing number of the latest attempt on this hidden claim */
-    bool sends;             /* ... was made as somebody sends an upload */
-    int64_t attempt;        /* 1 for the first hidden claim of the claim */
-    const char *source_uid; /* The source as it was when the hidden claim was made */
+    int64_t generation;     /* The fencing number of the latest try on this temporary PVC. */
+    bool sends;             /* This generation was started because a client is uploading. */
+    int64_t attempt;        /* 1 for the first temporary PVC of a user's PVC. */
+    const char *source_uid; /* The source's UID when the temporary PVC was created. */
     int64_t source_generation;
-    enum dc_strategy strategy; /* of a Clone */
-    const char *why, *origin;  /* that strategy; UID of what its data is of, "": unknown */
-    const char *copied;        /* COPY: the PersistentVolume that is read */
-    const char *retry;         /* The claim's retry annotation then */
-    const char *populated;     /* completion marker: the digest */
-    const char *problem;       /* the provisioner's, in its own words */
-    const char *failed_reason, *failed_message; /* the fill ended for good */
-    const char *
-        failed_error; /* failed_message without its advice; NULL: no error of the source or the size */
+    enum dc_strategy strategy; /* Set only for a Clone. */
+    /* The reason for the strategy, and the UID of the cloned object ("" if unknown). */
+    const char *why, *origin;
+    const char *copied;    /* For a copy: the PV that is read. */
+    const char *retry;     /* The user's retry annotation when the temporary PVC was created. */
+    const char *populated; /* The completion marker, which contains the digest. */
+    const char *problem;   /* The provisioner's latest error message. */
+    const char *failed_reason, *failed_message; /* Set if the fill has failed permanently. */
+    /* `failed_message` without its advice, or NULL if no structured error was recorded. */
+    const char *failed_error;
     struct dc_cause failed_cause;
-    bool
-        failed_passes; /* an older controller ran out of tries: what was wrong then may have passed */
-    bool snapshot_gone; /* the snapshot that its volume is to be made from is gone, or going */
+    /* An older controller ran out of retries, so the error may have been temporary. */
+    bool failed_passes;
+    bool snapshot_gone; /* The snapshot or PVC in dataSource is gone or terminating. */
 };
 
-/* The agents. Nodes are "" where there is none. */
+/* The agents and their nodes. A node name is "" if no node qualifies. */
 struct dc_obs_agents {
-    const char *name; /* for advice: what runs them */
-    bool
-        retired; /* fill_node_gone, because the driver has other agents and the former are gone */
-    const char *any_node; /* of some ready agent */
-    const char *new_node; /* of one where a volume of the claim's class could be made */
-    bool new_unusable;    /* ... ordinary pods are not scheduled there */
-    bool new_elsewhere;   /* ... what a Clone names cannot be reached from there */
-    uint64_t
-        new_wait_ms;    /* ... it is not to be taken for so long: its agent is not ready, or */
-    bool new_scheduled; /* ... a pod has the claim, for which the scheduler may yet choose */
+    const char *name; /* Describes the workload that runs the agents, for messages. */
+    /*
+     * The agents that began the fill have been uninstalled. The fill's node then counts as
+     * gone.
+     */
+    bool retired;
+    const char *any_node; /* Any node with a ready agent. */
+    const char *new_node; /* The node that Decant would choose for a new volume. */
+    bool new_unusable;    /* Ordinary pods cannot be scheduled on `new_node`. */
+    bool new_elsewhere;   /* The Clone's source cannot be reached from `new_node`. */
+    /* How long to wait for the agent on `new_node`, or for the scheduler. */
+    uint64_t new_wait_ms;
+    bool new_scheduled; /* A pod uses the PVC, so the scheduler may still select a node. */
     /* The PV was provisioned where the agent that receives the upload cannot attach it. */
     bool unreachable_from_upload_node;
-    const char *
-        fit_node; /* of a ready agent on a node that can reach the volume, and what is copied */
-    /* One that could be fit_node, or the hidden claim's where the volume is to be attached, had it not as many volumes as it can take. */
+    /* A suitable node that can reach both the PV and the source of a copy. */
+    const char *fit_node;
+    /* A node that would be used if it had not reached its attach limit. */
     const char *full_node;
     bool zone_is_empty; /* The volume is intact, but no node that can reach it is up. */
-    bool on_selected,
-        on_fill_node; /* a ready one on the claim's selected node, on the hidden claim's node */
-    /* No Node object, or tainted out-of-service. Its processes may still be running. */
-    bool fill_node_gone, selected_node_gone,
-        stranded;  /* stranded: all that can reach the volume */
-    bool replaced; /* the agent's pod on the hidden claim's node is younger than that claim */
-    bool fill_node_down; /* Kubernetes hears nothing of it, or that it is not ready */
-    const char
-        *volume_only_node; /* ... that can reach the volume, when none of these reaches both */
-    const char *source_node; /* ... that can reach what is copied, or is to be */
+    /* Whether an agent is ready on the PVC's selected node, and on the fill's node. */
+    bool on_selected, on_fill_node;
+    /*
+     * A node is gone if it has no Node object or is tainted out-of-service, although its
+     * processes may still be running. `stranded` means that all nodes that can reach the PV are
+     * gone.
+     */
+    bool fill_node_gone, selected_node_gone, stranded;
+    bool replaced; /* The agent's pod on the fill's node is newer than the temporary PVC. */
+    bool fill_node_down; /* The fill's node is unreachable or not ready. */
+    /* A node that can reach the PV, if none can reach both the PV and the source. */
+    const char *volume_only_node;
+    const char *source_node; /* A node that can reach the source of a copy. */
 };
 
-/* The fill of the hidden claim at the hidden claim's generation, as its agent last told it. */
+/* The last reported state of the fill with the temporary PVC's current generation. */
 enum dc_obs_fill_state {
-    DC_FILL_UNKNOWN, /* not asked since start, or contact was lost */
+    DC_FILL_UNKNOWN, /* The agent has not been asked yet, or contact was lost. */
     DC_FILL_RUNNING,
     DC_FILL_SUCCEEDED,
     DC_FILL_FAILED,
-    DC_FILL_CANCELLED, /* the agent has confirmed: nothing is left on the node */
+    DC_FILL_CANCELLED, /* The agent has confirmed that it released the volume. */
 };
-/* Of a fill that takes an upload: whether it needs the volume. */
+/* Whether a fill that receives an upload needs its volume. */
 enum dc_volume_use {
-    DC_USE_WRITES,  /* it does, or is no such fill */
-    DC_USE_IDLE,    /* it has ended, as nobody sends */
-    DC_USE_NOT_YET, /* it has none, and nobody sends */
-    DC_USE_WANTS,   /* it has none, and somebody does */
+    DC_USE_WRITES,  /* The fill is using the volume. This also applies to all other sources. */
+    DC_USE_IDLE,    /* The fill has ended because no client is uploading. */
+    DC_USE_NOT_YET, /* The fill is waiting for a client, without a volume. */
+    DC_USE_WANTS,   /* A client is uploading, and the fill needs a volume. */
 };
 struct dc_obs_fill {
     enum dc_obs_fill_state state;
     uint64_t total_bytes, durable_bytes, unverified_files;
-    const char *digest;           /* SUCCEEDED */
-    const char *reason, *message; /* FAILED; SUCCEEDED: message is what was left out */
-    const char
-        *refused_by; /* FAILED: the CSI driver that did not let the agent have a volume; "" */
-    struct dc_cause cause;       /* FAILED */
-    bool retryable, waits;       /* waits: RUNNING, for an upload of which nothing has come */
-    const char *rejected;        /* ... and why the last one was of no use; NULL: it was not */
-    enum dc_volume_use use;      /* RUNNING; FAILED and not WRITES: for no other reason */
-    const char *download_waits;  /* RUNNING: for what, and until when; NULL: it does not */
-    enum dc_fill_wait waits_for; /* the kind of download_waits */
-    bool changed;                /* FAILED because the source is not the one that was probed */
-    bool restarted;              /* FAILED because the agent was: the same attempt may go on */
-    unsigned lost;               /* NONE: contacts in a row that failed */
-    uint64_t at_ms;              /* FAILED, NONE with lost: when */
+    const char *digest; /* Set after success. */
+    /* The error after a failure. After success, `message` lists skipped content. */
+    const char *reason, *message;
+    /* The CSI driver that denied the agent access to a volume, or "". */
+    const char *refused_by;
+    struct dc_cause cause; /* Details of the failure. */
+    bool retryable, waits; /* `waits` means that the fill has received no upload data yet. */
+    const char *rejected;  /* Why the last upload was rejected, or NULL. */
+    /*
+     * A failed fill with a value other than DC_USE_WRITES has ended only in order to release or
+     * obtain its volume.
+     */
+    enum dc_volume_use use;
+    const char *download_waits;  /* Explains why a running fill is paused, or NULL. */
+    enum dc_fill_wait waits_for; /* The category of the wait that `download_waits` describes. */
+    bool changed; /* The fill failed because the source has changed since the probe. */
+    /* The fill failed because the agent restarted. The same generation may resume. */
+    bool restarted;
+    unsigned lost;  /* The number of consecutive failures to reach the agent. */
+    uint64_t at_ms; /* When the fill failed, or contact was last lost. */
 };
 
 /* The agent or worker pod that was last asked to write the volume. See plan_replace.c. */
 struct dc_obs_writer {
-    const char *node;      /* As recorded on the temporary PVC, or "". */
-    bool unrecorded;       /* A worker pod runs on another node than the recorded one. */
-    bool exited;           /* kubelet reports that the worker pod has ended. */
-    bool lost;             /* It has left the cluster without confirming that it has stopped. */
-    bool can_be_fenced;    /* It is stopped by the detach that precedes the next attachment. */
-    int64_t starting_s;    /* Since the pod was scheduled, or the attachment was requested. */
+    const char *node; /* As recorded on the temporary PVC, or "". */
+    bool unrecorded;  /* A worker pod runs on another node than the recorded one. */
+    bool exited;      /* kubelet reports that the worker pod has ended. */
+    bool lost; /* The writer has left the cluster without confirming that it has stopped. */
+    /* Detaching the volume stops the lost writer before the next one starts. */
+    bool can_be_fenced;
+    /* Seconds since the pod was scheduled, or the attachment was requested. */
+    int64_t starting_s;
     unsigned replacements; /* Attempts of the PVC that were given up for failing. */
     bool given_up;         /* An earlier action has given up this attempt. */
 
@@ -205,15 +228,19 @@ struct dc_obs_writer {
 };
 
 struct dc_observed {
-    uint64_t now_ms; /* monotonic */
-    uint8_t jitter;  /* random; spreads retries */
-    unsigned restarts,
-        idle; /* The hidden claim's discarded; idle tries in a row before the hidden claim's last one */
-    unsigned rejections; /* nodes of our choice for which no volume could be made */
-    uint64_t discarded_ms, rejected_ms; /* when the last of them was */
-    bool placed;                        /* the CDI object limits the nodes on which fills run */
-    bool releasing; /* Decant is being uninstalled: begin nothing, end what is not filled */
-    const char *any_direct; /* for people: drivers that agents may call, "a, b" */
+    uint64_t now_ms; /* Monotonic time. */
+    uint8_t jitter;  /* A random value that spreads retries over time. */
+    /*
+     * The number of discarded temporary PVCs, and of consecutive earlier tries without
+     * progress.
+     */
+    unsigned restarts, idle;
+    unsigned rejections; /* How often provisioning has failed on a node that we chose. */
+    /* The times of the last restart and the last rejection. */
+    uint64_t discarded_ms, rejected_ms;
+    bool placed;            /* The CDI object restricts the nodes on which fills run. */
+    bool releasing;         /* Decant is being uninstalled, so unfinished PVCs are released. */
+    const char *any_direct; /* The comma-separated values of --direct-driver, for messages. */
     struct dc_obs_claim claim;
     struct dc_obs_class class;
     struct dc_obs_source source;

@@ -1,52 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/observed_cache.h - the part of observed.h about the cache of an Import or Clone: see agents/cache_claim.h. */
+/*
+ * plan/observed_cache.h - the part of observed.h about the cache of an Import or Clone: see
+ * agents/cache_claim.h.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Of the cached volume that has the version which the claim has found, or from which its hidden claim is made. */
+/*
+ * The state of the cached volume that matches the PVC's source, or that is being cloned for the
+ * PVC.
+ */
 enum dc_cached_state {
-    DC_CACHED_UNVERSIONED, /* the source has not been asked, or does not tell its versions apart */
+    DC_CACHED_UNVERSIONED, /* The source has not been probed, or has no version identifier. */
     DC_CACHED_NONE,
-    DC_CACHED_COMING, /* waits for room, is being filled, or its predecessor is going */
+    /* The volume is waiting for room, for its data, or for an old volume to be deleted. */
+    DC_CACHED_COMING,
     DC_CACHED_READY,
     DC_CACHED_UNUSABLE,
 };
 
-/* Of any claim: see observe/shortage.h. Zeros where it lacks nothing. */
+/* Whether a PVC lacks quota or storage; all zeros if not. See observe/shortage.h. */
 struct dc_obs_shortage {
     enum { DC_LACKS_NOTHING, DC_LACKS_QUOTA, DC_LACKS_STORAGE } lacks;
-    /* What the cache could give up for it. IDLE: a spare, or a volume that has failed. */
+    /* What the cache could evict. DC_RIVAL_IDLE is a spare or a failed volume. */
     enum { DC_RIVAL_NONE, DC_RIVAL_VOLUME, DC_RIVAL_IDLE } rival;
-    bool is_easing; /* a claim of the cache is about to go */
+    bool is_easing; /* A cache PVC is already being evicted. */
 };
 
-/* Zeros, texts too, where the claim has nothing to do with a cache. */
+/* If the PVC does not use a cache, all fields are zero and the strings are NULL. */
 struct dc_obs_cache {
     bool wanted;
-    bool encrypted; /* ... for a source that is never cached */
-    bool of_clone;  /* ... for a Clone, whose version nobody has to ask for */
-    bool local;     /* the state is that of a local copy, for the claim's node */
+    bool encrypted; /* The source is encrypted, and so is never cached. */
+    bool of_clone;  /* The source is a Clone, whose version is known without a probe. */
+    bool local;     /* `state` describes the local copy on the PVC's node. */
     enum dc_cached_state state;
-    const char *name;    /* of its claim; "" */
-    const char *problem; /* UNUSABLE: why */
-    uint64_t
-        wait_ms; /* COMING: it is not waited for any longer; 0: it has deadlines of its own */
-    const char *refusal; /* COMING: what the API server refuses for it; NULL: nothing */
-    bool gone;           /* the hidden claim is made from one that is gone, or going */
-    bool may_ask;        /* NONE: for one */
-    bool stale;          /* what the probe has found is too old to act on */
-    bool spare;          /* there is one for the claim */
+    const char *name;    /* The name of the cache PVC, or "". */
+    const char *problem; /* The reason for DC_CACHED_UNUSABLE. */
+    /*
+     * How much longer to wait in DC_CACHED_COMING, or 0 if the cache PVC has its own timeouts.
+     */
+    uint64_t wait_ms;
+    /* The API server's error that is blocking the cached volume, or NULL. */
+    const char *refusal;
+    bool gone;    /* The cached volume that is being cloned is gone or terminating. */
+    bool may_ask; /* The PVC may request a new cached volume. */
+    bool stale;   /* The result of the probe is too old to use. */
+    bool spare;   /* A suitable spare is available. */
 
     /* The spare that the temporary PVC has reserved is still available. */
     bool offered;
 
-    /* The claim is itself that of a cached volume, or a spare. */
+    /* The PVC itself belongs to the cache, as a cached volume or a spare. */
     bool own;
     bool is_spare;
     bool admitted;
-    bool outdated;        /* the source is not what it is to hold */
-    const char *given_up; /* why; "": it is not */
+    /* The source no longer has the version that this cache PVC is meant to hold. */
+    bool outdated;
+    const char *given_up; /* Why this cache PVC was marked as unusable, or "". */
 };
 
 static inline bool dc_cache_is_awaited(const struct dc_obs_cache *c)

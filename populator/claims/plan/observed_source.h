@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/observed_source.h - the part of observed.h about the source: what it needs, what a Clone names. */
+/*
+ * plan/observed_source.h - the part of observed.h about the source: its Secrets, its probe, and
+ * cloning.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"
 
-/* What an error says beside its reason and its message. Zeros: nothing. */
+/* The structured details of an error. All fields are zero if there are none. */
 struct dc_cause {
-    enum dc_remedy remedy; /* DC_REMEDY_NONE: the one that goes with the reason */
+    enum dc_remedy remedy; /* DC_REMEDY_NONE selects the default for the error's reason. */
     int http_status;
     bool checksum_differs;
     enum dc_problem problem;
@@ -18,172 +21,196 @@ struct dc_obs_source {
     bool exists;
     const char *uid;
     int64_t generation;
-    const char *refusal; /* why its spec cannot be used; "": it can */
-    bool node_pulls; /* an image that the node's container runtime pulls, for a pod of ours */
-    bool lists; /* its probe lists the files of a bucket or a hub, which may take an hour */
+    const char *refusal; /* Why the spec is invalid, or "". */
+    bool node_pulls;     /* The node's container runtime pulls the image for a worker pod. */
+    /* The probe lists the files of a bucket or model hub, which can take an hour. */
+    bool lists;
     /* The URL may be a one-time link, so the source is never probed. */
     bool single_request;
-    const char *secret; /* its secretRef, or NULL */
-    /* Of spec.backup, once the probe has chosen. */
+    const char *secret; /* The source's secretRef, or NULL. */
+    /* The backup that the probe has chosen for spec.backup. */
     struct {
         bool wanted;
-        const char *name; /* "": there has never been one */
+        const char *name; /* "" if the volume has never been backed up. */
         bool block;
         uint64_t claim_bytes;
     } backup;
 };
 
-/* Secrets and ConfigMaps that the source names. */
+/* The state of the Secrets and ConfigMaps that the source references. */
 enum dc_secrets_state { DC_SECRETS_UNREAD, DC_SECRETS_READY, DC_SECRETS_MISSING };
 struct dc_obs_secrets {
-    enum dc_secrets_state state; /* READY also when none is named */
-    const char *problem;         /* MISSING: what is missing */
-    bool of_volume;              /* MISSING: the volume's driver needs it, not the source */
-    bool of_login;               /* MISSING: the source's ServiceAccount has got no login */
-    unsigned tries;              /* MISSING: how often it was looked for */
-    uint64_t at_ms;              /* MISSING: when it was last looked for */
+    enum dc_secrets_state state; /* DC_SECRETS_READY if none are needed. */
+    const char *problem;         /* Describes what is missing. */
+    bool of_volume; /* The missing Secret is needed by the CSI driver, not by the source. */
+    bool of_login;  /* The source's ServiceAccount could not obtain credentials. */
+    unsigned tries; /* The number of failed reads. */
+    uint64_t at_ms; /* The time of the last failed read. */
 };
 
 enum dc_probe_state { DC_PROBE_NONE, DC_PROBE_OK, DC_PROBE_FAILED };
-struct dc_obs_probe {          /* the look at the source's head */
-    enum dc_probe_state state; /* of the source as it is now, else NONE */
-    uint64_t virtual_bytes;    /* 0: not known */
-    uint64_t files;            /* of contentType files; else 0 */
+/* The result of probing the source for its format and size. */
+struct dc_obs_probe {
+    enum dc_probe_state state; /* Reset to DC_PROBE_NONE when the source object changes. */
+    uint64_t virtual_bytes;    /* 0 if unknown. */
+    uint64_t files;            /* The number of files for contentType files, or else 0. */
     const char *reason, *message;
     bool retryable;
     struct dc_cause cause;
-    unsigned tries;   /* FAILED: failures in a row */
-    uint64_t at_ms;   /* FAILED: when */
-    uint64_t folders; /* that hold the files */
-    const char *node; /* FAILED: where */
+    unsigned tries;   /* The number of consecutive failures. */
+    uint64_t at_ms;   /* When the probe finished. */
+    uint64_t folders; /* The number of directories that contain the files. */
+    const char *node; /* The node on which the probe failed. */
 };
 
-/* How a Clone is done: by the driver, or by an agent that reads one volume and writes the other. */
+/* Whether the CSI driver clones the volume, or Decant copies it. */
 enum dc_strategy { DC_STRATEGY_NONE, DC_STRATEGY_CSI, DC_STRATEGY_COPY };
 
-/* What the driver has not done for a Clone. From EXPANSION on the source is copied. */
+/*
+ * The operation that the driver has refused for a Clone. DC_REFUSED_EXPANSION and all later
+ * values make Decant copy the source.
+ */
 enum dc_refused {
     DC_REFUSED_NOTHING,
-    DC_REFUSED_SIZE, /* restore the snapshot into a volume of another size than its own */
+    DC_REFUSED_SIZE, /* Restoring a snapshot into a larger volume. */
     DC_REFUSED_EXPANSION,
     DC_REFUSED_RESTORE,
     DC_REFUSED_SNAPSHOT,
 };
 
-/* What a Clone waits for from the driver: our snapshot, a volume from it, or the expansion of that. Zeros: nothing. */
+/* A Clone's wait for the driver to take a snapshot, restore it or expand the volume. */
 struct dc_obs_driver_wait {
     bool waits;
-    bool slow; /* errors may only say that the driver is not done yet */
+    bool slow; /* The driver's errors may only mean that it has not finished yet. */
     unsigned failures;
-    uint64_t since_ms;   /* since the first failure, if there was one */
-    const char *problem; /* the last failure, in the driver's words */
+    uint64_t since_ms;   /* The time of the first failure, or else the start of the wait. */
+    const char *problem; /* The driver's last error message. */
 };
 
-/* What a Clone names: another claim, or a snapshot. All but clone is void when the source is no Clone. */
+/*
+ * The PVC or VolumeSnapshot that a Clone references. The other fields are valid only if `clone`
+ * is set.
+ */
 struct dc_obs_origin {
     bool clone;
-    bool snapshot; /* it names a VolumeSnapshot, else a claim */
+    bool snapshot; /* The source is a VolumeSnapshot instead of a PVC. */
     const char *ns, *name;
-    const char *uid;         /* "": it is not there */
-    enum dc_strategy pinned; /* spec.strategy */
-    bool granted;            /* its namespace lets the claim's use it, or is the claim's */
-    bool covered;            /* ... and has done so since before there was the hidden claim */
-    const char *ungranted;   /* what a DataVolume lacks to do without a grant; "" */
-    bool grants_known;       /* the kind ReferenceGrant is in the cluster */
-    bool snapshots_known;    /* the kinds of snapshots are */
-    bool exists;             /* ... and is not going */
-    bool ready;              /* a claim: Bound to a volume; a snapshot: readyToUse */
-    const char *problem;     /* why a snapshot is not ready, as its status says; "" */
-    const char *driver, *volume; /* of CSI; volume: the claim's PersistentVolume */
-    const char *snapshot_class;  /* a VolumeSnapshotClass of that driver; "": none */
-    const char *classless;       /* why there is none that can be used */
+    const char *uid;         /* "" if the source does not exist. */
+    enum dc_strategy pinned; /* The value of spec.strategy. */
+    bool granted; /* The source is in the PVC's namespace, or access has been granted. */
+    bool covered; /* The permission already existed when the temporary PVC was created. */
+    const char *ungranted; /* Advice on how a DataVolume can clone without a grant, or "". */
+    bool grants_known;     /* The ReferenceGrant CRD is installed. */
+    bool snapshots_known;  /* The VolumeSnapshot CRDs are installed. */
+    bool exists;           /* The source exists, and is not terminating. */
+    bool ready;            /* The source PVC is Bound, or the snapshot is readyToUse. */
+    const char *problem;   /* The error in the snapshot's status, or "". */
+    const char *driver, *volume; /* The source's CSI driver, and the name of its PV. */
+    const char *snapshot_class;  /* A VolumeSnapshotClass for the source's driver, or "". */
+    const char *classless;       /* Why no VolumeSnapshotClass can be used. */
     bool block;
-    uint64_t bytes;          /* what a volume of it needs at least */
-    uint64_t rounding_bytes; /* ... of which its own claim has not asked for so many */
-    bool same_class;         /* it is known to be of the claim's storage class */
-    bool other_fs; /* it is known to have another file system than the claim's class makes */
-    bool
-        other_keys; /* The PVC's class gives the node plugin other Secrets than the source has. */
-    bool lossy; /* only a read-only volume from its snapshot has all metadata of its files */
-    bool by_volume; /* the driver is to clone the claim's volume, without a snapshot */
-    bool allocates; /* spec.preallocation */
+    uint64_t bytes; /* The minimum size of a clone. */
+    /* The part of `bytes` that the driver added to the source's request. */
+    uint64_t rounding_bytes;
+    bool same_class; /* The source is known to have the same StorageClass as the PVC. */
+    /* The source's file system is known to differ from that of the PVC's StorageClass. */
+    bool other_fs;
+    /* The PVC's class gives the node plugin other Secrets than the source has. */
+    bool other_keys;
+    /* Restoring the snapshot loses file metadata, unless the new volume is read-only. */
+    bool lossy;
+    bool by_volume; /* The driver should clone the volume directly, without a snapshot. */
+    bool allocates; /* The value of spec.preallocation. */
     enum dc_refused refused;
-    /* The allowedTopologies of the PVC's class exclude every node that can reach it. */
+    /*
+     * The allowedTopologies of the PVC's StorageClass exclude every node that can reach the
+     * source.
+     */
     bool outside_class;
     /* The driver restores its snapshots in any zone. */
     bool crosses_zones;
-    bool on_selected; /* The claim's selected node can reach it */
-    const char *node; /* where it is, when it is of one node; "" */
-    bool direct;      /* the agents may call its driver */
-    bool attaches;    /* its driver needs a VolumeAttachment */
-    const char *user; /* of a claim, who has it: "pod web-0", "node node-2"; "": nobody */
-    bool
-        written; /* user can write to it, and the Clone is one of CDI's, which take only a disk at rest */
-    bool
-        skips_journal; /* its driver ignores the journal of a file system that a pod has read-only */
-    bool unfilled; /* of a claim: its volume lacks the data of its own source */
+    bool on_selected; /* The PVC's selected node can reach the source. */
+    /* A node that can reach the source, or "" if the source is not tied to nodes. */
+    const char *node;
+    bool direct;      /* Agents may call the source's CSI driver. */
+    bool attaches;    /* The source's driver requires a VolumeAttachment. */
+    const char *user; /* Who is using the source PVC, such as "pod web-0", or "". */
+    /*
+     * Something can write to the source, and this is a CDI clone, which requires an idle
+     * source.
+     */
+    bool written;
+    /* The source's driver does not replay the file system's journal for read-only mounts. */
+    bool skips_journal;
+    bool unfilled; /* The source PVC is Bound, but was never populated from its own source. */
 };
 
-/* What is next for the driver's clone of a second PersistentVolume that is a device: see agents/device_clone.h. */
+/*
+ * The next step in having the driver clone a block device for a worker pod to read. See
+ * agents/device_clone.h.
+ */
 enum dc_device_clone_step {
-    DC_DEVICE_CLONE_NONE, /* none is needed */
+    DC_DEVICE_CLONE_NONE, /* No clone is needed. */
     DC_DEVICE_CLONE_CREATE,
     DC_DEVICE_CLONE_WAIT,
     DC_DEVICE_CLONE_BIND,
     DC_DEVICE_CLONE_READY,
-    DC_DEVICE_CLONE_REFUSED, /* the pod has the second volume itself */
+    DC_DEVICE_CLONE_REFUSED, /* The driver has refused, so the pod reads the original device. */
 };
 
 /*
- * A claim in the hidden namespace from which is copied: of a volume that the source's driver makes from
- * a snapshot; or, for a pod, of a second PersistentVolume for the source's own volume.
+ * The PVC in the volumes namespace that a copy reads from. It is bound either to a scratch
+ * volume that was restored from a snapshot, or to an alias PV for the source's own storage.
  */
 struct dc_obs_copy_source {
     bool exists, deleting;
-    bool ready;         /* Bound to a volume */
-    bool made;          /* there is a volume for it that it has to name */
-    bool foreign;       /* Bound to a volume that was not made for it */
-    bool returned;      /* ... and that is not its any more */
-    const char *volume; /* that; "" */
-    const char
-        *second_volume_of; /* the source's own PersistentVolume; "": made from a snapshot */
-    bool half;             /* a second PersistentVolume lacks its claim */
-    bool other;            /* made from another snapshot's source than the source names */
-    const char *class;     /* in which one can be made; "": there is none */
-    bool stranded;         /* No node is left that can reach the scratch volume. */
-    bool other_class;      /* there is another one to try if the driver refuses that */
-    const char *problem;   /* the provisioner's; "" */
-    enum dc_device_clone_step device; /* while there is no hidden claim */
+    bool ready;         /* The PVC is Bound to a usable PV. */
+    bool made;          /* A PV has been provisioned, and we still have to bind it. */
+    bool foreign;       /* The PVC is bound to a PV that was not provisioned for it. */
+    bool returned;      /* The unrelated PV has been given back. */
+    const char *volume; /* The name of the bound PV, or "". */
+    /* The source PV that the alias PV stands for, or "" for a scratch volume. */
+    const char *second_volume_of;
+    bool half; /* The alias PV exists, but its PVC does not. */
+    /* The PVC must be replaced: it holds an earlier source, or its PV is unusable. */
+    bool other;
+    const char *class;   /* The StorageClass for a scratch volume, or "" if there is none. */
+    bool stranded;       /* No node is left that can reach the scratch volume. */
+    bool other_class;    /* Another StorageClass can be tried if the driver refuses this one. */
+    const char *problem; /* The provisioner's latest error, or "". */
+    enum dc_device_clone_step device; /* Set only until the temporary PVC exists. */
 };
 
 /*
- * The snapshot in the hidden namespace from which the driver makes the hidden claim's volume. One may serve
- * several claims.
+ * The temporary snapshot in the volumes namespace from which a clone is restored. Several PVCs
+ * can share it.
  */
 struct dc_obs_shared_snapshot {
-    bool exists;       /* any of it, made for the claim (too) */
-    bool complete;     /* all of it, and none is going */
-    bool deleting;     /* nothing to do but wait for its end */
-    bool lingers;      /* ... which may be far off */
-    bool ready;        /* can be restored from */
-    bool taking;       /* the driver is being asked for it */
-    bool working;      /* ... and has not finally refused, or is making it ready */
-    bool shared;       /* another claim than the claim still needs it */
-    bool busy;         /* not complete: another claim's turn sees to it, or to one like it */
-    bool other;        /* of another source than the source names */
-    bool spoilt;       /* origin.written was seen since it was asked for, and no hidden claim */
-    const char *error; /* why it is not ready; "" */
+    bool exists; /* The VolumeSnapshot or its content exists. */
+    /* The VolumeSnapshot and its content both exist, and neither is terminating. */
+    bool complete;
+    bool deleting;
+    bool lingers; /* Deleting the snapshot may take a long time. */
+    bool ready;   /* The snapshot can be restored. */
+    bool taking;  /* CreateSnapshot has not completed yet. */
+    bool working; /* The driver is still creating the snapshot, or making it ready. */
+    bool shared;  /* Another PVC still needs the snapshot. */
+    bool busy;    /* Another PVC is creating this snapshot, or one of the same source. */
+    bool other;   /* The snapshot belongs to an earlier source of the Clone. */
+    bool spoilt; /* The source had to be idle, but may have been written during the snapshot. */
+    const char *error; /* Why the snapshot is not ready, or "". */
 };
 
 /*
- * What is copied is read from another node than the hidden claim's, whose agent exports it to the fill. Or an agent there waits
- * for the first bytes of an upload in place of a pod.
+ * A second agent that takes part in a fill. It serves the source of a copy from another node,
+ * or waits for an upload until a worker pod takes over.
  */
 struct dc_obs_export {
-    const char *node;       /* The hidden claim's note; "": it is not */
-    bool agent, gone, down; /* a ready one there; no such node; one that is not up */
-    bool over;              /* of the hidden claim's generation: that agent has let go of it */
-    unsigned lost;          /* tries in a row to have it do so that failed */
-    uint64_t at_ms;         /* lost: when */
-    const char *message;    /* lost: why */
+    const char *node; /* As recorded on the temporary PVC, or "" if there is no second agent. */
+    /* Whether the node has a ready agent, has been removed, or is down. */
+    bool agent, gone, down;
+    bool over; /* The agent has confirmed that its job for the current generation has ended. */
+    unsigned lost;       /* The number of consecutive failures to stop the agent's job. */
+    uint64_t at_ms;      /* The time of the last failure. */
+    const char *message; /* The error message of the last failure. */
 };

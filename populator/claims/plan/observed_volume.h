@@ -6,31 +6,38 @@
 
 #include "base/volume/permit.h"
 
-/* The volume of the hidden claim, or of the claim when there is no hidden claim. All is empty when it does not exist. */
+/* The PV of the temporary PVC or, if there is none, of the user's PVC. */
 struct dc_obs_volume {
     const char *uid;
     bool exists, deleting;
-    bool retain;    /* reclaim policy */
-    bool kept;      /* We have marked it as one that must not be deleted. */
-    bool reusable;  /* It is a static volume that an earlier attempt for this PVC released. */
-    bool foreign;   /* The hidden claim's, but not made for it: it was there before */
-    bool returned;  /* ... and is not the hidden claim's any more */
-    bool attached;  /* a VolumeAttachment that is not ours names it */
-    bool populated; /* carries our mark: it was filled by us */
+    bool retain; /* The reclaim policy is Retain. */
+    bool kept;   /* The PV is annotated as kept, and must not be deleted. */
+    /* This is a static PV that an earlier attempt for the same PVC has released. */
+    bool reusable;
+    bool foreign;   /* The PV is bound to the temporary PVC, but was not provisioned for it. */
+    bool returned;  /* The PV was bound by accident, and has been given back. */
+    bool attached;  /* A VolumeAttachment other than ours references the PV. */
+    bool populated; /* The PV's annotations show that Decant populated it from this source. */
     bool block, read_only;
-    const char *attributes; /* volumeAttributesClassName */
-    const char *claim_uid;  /* claimRef */
+    const char *attributes; /* The volumeAttributesClassName. */
+    const char *claim_uid;  /* The UID in claimRef. */
     uint64_t capacity_bytes;
     enum dc_history history;
-    /* While the history is pending: since when, and the node of an agent that has not answered. */
+    /*
+     * While the history is pending: since when, and the node of an agent that has not answered.
+     */
     uint64_t asked_ms;
     const char *silent_agent;
 };
 
-/* A volume that a hidden claim of the claim had though it was not made for it, and that is still reserved. */
+/*
+ * An unrelated PV that Kubernetes bound to a temporary PVC. It has been given back, but is
+ * still reserved.
+ */
 struct dc_obs_returned {
-    const char *volume; /* "": there is none */
-    uint64_t unheld_ms; /* since when no hidden claim names it; 0: one does */
+    const char *volume; /* The PV's name, or "" if there is none. */
+    /* Since when no temporary PVC has referenced the PV, or 0 while one does. */
+    uint64_t unheld_ms;
 };
 
 /* Kubernetes' own VolumeAttachment of the volume, on the same node as ours. */
@@ -43,15 +50,18 @@ enum dc_successor {
 
 /* Our VolumeAttachment of the volume. */
 struct dc_obs_attachment {
-    bool needed; /* by the volume's driver, before a node can use the volume */
-    bool later;  /* ... but not before somebody sends what the volume is to be filled with */
-    bool awaits_copy;  /* It succeeds only when the driver's restore or clone is complete. */
-    bool is_queued;    /* Other fills hold all the attach slots that Decant may use. */
-    bool may_be_taken; /* A pod of the PVC may still come to that node. */
-    bool pod_is_due;   /* A pod of the PVC is on that node, or is about to be bound to it. */
+    bool needed; /* The CSI driver requires a VolumeAttachment. */
+    bool later;  /* Attaching is postponed until an upload starts. */
+    /* Attaching succeeds only when the driver's restore or clone is complete. */
+    bool awaits_copy;
+    bool is_queued; /* Other fills hold all the attach slots that Decant may use. */
+    /* A pod that uses the PVC may still be scheduled on the attachment's node. */
+    bool may_be_taken;
+    /* A pod that uses the PVC is on the attachment's node, or is about to be. */
+    bool pod_is_due;
     enum dc_successor successor;
     uint64_t offered_ms; /* Since when the volume has belonged to the PVC. */
     bool exists, deleting, attached;
     const char *node;
-    const char *error; /* of the last try to attach, or to detach; "": none */
+    const char *error; /* The last attach or detach error, or "". */
 };

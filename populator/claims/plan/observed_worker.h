@@ -1,35 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/observed_worker.h - the part of observed.h about the pod of ours that fills the volume, where one does. */
+/* plan/observed_worker.h - the part of observed.h about the worker pod. */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
 
 enum dc_worker_state {
     DC_WORKER_NONE,
-    DC_WORKER_WAITS, /* it does not run yet */
-    DC_WORKER_RUNS,  /* and it is known where it can be called */
-    DC_WORKER_ENDED, /* and will not run again */
+    DC_WORKER_WAITS, /* The pod is not running yet. */
+    DC_WORKER_RUNS,  /* The pod is running, and has an address. */
+    DC_WORKER_ENDED, /* The pod has ended, and will not run again. */
 };
 
-/* There is at most one for the claim, by its name. All but possible and ended_ms is void when NONE. */
+/*
+ * The PVC's worker pod. The fields that describe the pod are not valid in the state
+ * DC_WORKER_NONE.
+ */
 struct dc_obs_worker {
-    bool possible; /* there is a PodTemplate from which one can be made */
-    bool regroups; /* ... which has kubelet give the files of writable volumes to its group */
+    bool possible; /* The PodTemplate for worker pods exists. */
+    /* The template sets fsGroup, so kubelet changes the group of files in writable volumes. */
+    bool regroups;
     enum dc_worker_state state;
-    bool current;           /* made for this hidden claim */
-    bool deleting, started; /* started: its container has run */
-    bool outdated;          /* WAITS, and the template is another one by now */
-    bool half; /* of two pods, one of which exports what is copied, that one is not there */
-    bool
-        shared; /* it fills for other claims, too, or the last one did: the next is the claim's own */
-    int64_t generation; /* The hidden claim's when it was made */
+    bool current;           /* The pod was created for the current temporary PVC. */
+    bool deleting, started; /* `started` means that the container has run. */
+    /* The pod has not started, and the PodTemplate has changed since its creation. */
+    bool outdated;
+    bool half; /* The copy needs two pods, and the one that serves the source is missing. */
+    /* The current or last pod was shared with other PVCs. The next one will not be. */
+    bool shared;
+    int64_t generation; /* The temporary PVC's generation when the pod was created. */
     const char *name;
-    const char *node;             /* "" before one was found */
-    bool down;                    /* Kubernetes hears nothing of that node */
-    const char *reason, *message; /* WAITS: what is in the way; ENDED: why; "": not known */
-    uint64_t overdue_ms;          /* deleting: from when on it should have been gone */
-    /* While it fills: its checkpoint is another one than that on the hidden claim; when that was put there. */
+    const char *node;             /* "" until the pod is scheduled. */
+    bool down;                    /* The pod's node is unreachable or not ready. */
+    const char *reason, *message; /* Why the pod is waiting or has ended, or "" if unknown. */
+    uint64_t overdue_ms;          /* When the grace period of a terminating pod ends. */
+    /*
+     * Whether the latest checkpoint has yet to be saved on the temporary PVC, and when one was
+     * last saved.
+     */
     bool unsaved;
     uint64_t saved_ms;
-    uint64_t ended_ms; /* NONE: when the last one was gone; 0: not known */
+    uint64_t ended_ms; /* When the last pod disappeared, or 0 if unknown. */
 };

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan.c - the order in which the phases are asked.
+ * plan/plan.c - runs the steps of the plan in order of priority.
  *
- * Deletion comes before every look at the source, the class or the node: a claim that is going
- * must go, whatever else is missing. A claim that is bound comes next, and a volume that already
- * belongs to the claim before anything that the hidden claim might say.
+ * Deletion comes first, because a terminating PVC must be released even if its source,
+ * StorageClass or node is missing. A bound PVC comes next. A PV that already belongs to the PVC
+ * takes precedence over the state of the temporary PVC.
  */
 #include "plan/plan.h"
 
@@ -13,7 +13,7 @@
 #include "base/num.h"
 #include "plan/steps.h"
 
-/* Spares do not get here: plan_take_spare() has decided. */
+/* Dispatches to the route's writer. plan_take_spare() has already handled spares. */
 static bool write_volume(const struct dc_observed *o, struct dc_action *a)
 {
     static plan_step *const writers[] = {
@@ -41,7 +41,7 @@ void dc_plan_next(const struct dc_observed *o, struct dc_action *ret)
     bool decided = false;
 
     for (size_t i = 0; !decided; i++) {
-        assert(i < DC_LEN(steps)); /* plan_validate takes all that is left */
+        assert(i < DC_LEN(steps)); /* plan_validate() always decides. */
         decided = steps[i](o, ret);
     }
     ret->permit = dc_judge_attempt(dc_attempt_of(o));

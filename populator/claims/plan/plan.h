@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan.h - from what is known about a claim to the one thing to do next, and what to tell.
+ * plan/plan.h - chooses the next action for a PVC, and the status to report.
  *
- * A pure function: no clock, no I/O, no log, no memory. Everything that could go wrong between
- * two steps (a crash, a stale observation, a reordered event) is met by planning again.
+ * The plan is a pure function: it uses no clock, I/O, logging or allocation. Crashes, stale
+ * observations and reordered events are all handled by planning again.
  */
 #pragma once
 #include <stddef.h>
@@ -14,7 +14,7 @@
 #include "plan/disposal.h"
 #include "plan/observed.h"
 
-/* What to do. Every write carries preconditions (UID, resourceVersion, claimRef). */
+/* The actions. Every write has preconditions on the UID, resourceVersion or claimRef. */
 #define DC_ACTIONS(X)                                                                         \
     X(REST, "nothing, until something changes or wait_ms has passed")                         \
     X(FORGET, "nothing, ever: drop what is kept in memory about the claim")                   \
@@ -73,7 +73,7 @@ enum dc_action_kind {
         DC_ACT_COUNT
 };
 
-/* Of the Population. NONE: say nothing. */
+/* The phases of a Population. With DC_PHASE_NONE, nothing is reported. */
 #define DC_PHASES(X) \
     X(Pending) X(Resolving) X(Provisioning) X(Filling) X(Rebinding) X(Succeeded) X(Failed)
 
@@ -84,125 +84,167 @@ enum dc_phase {
 #undef X
 };
 
-/* PASSING: a Normal one, unless it has passed before the Population says so too. */
+/*
+ * DC_EVENT_PASSING is a Normal Event that is dropped if the state changes before the Population
+ * is updated.
+ */
 enum dc_event_type { DC_EVENT_NONE, DC_EVENT_NORMAL, DC_EVENT_WARNING, DC_EVENT_PASSING };
 
 #define DC_REPORT_SIZE 640
 
-/* For the claim's owner: goes to the Population's condition and, with an event type, to an Event on the claim. */
+/*
+ * The status for the user. It becomes the Population's condition and, if `event` is set, an
+ * Event on the PVC.
+ */
 struct dc_report {
     enum dc_phase phase;
     enum dc_event_type event;
-    const char *reason; /* CamelCase; static, or borrowed from the observation */
+    /* A CamelCase string that is static, or borrowed from the observation. */
+    const char *reason;
     char message[DC_REPORT_SIZE];
-    /* The error that the message tells of, without advice; borrowed from the observation, or static. NULL: none. */
-    const char *error; /* "": it is the whole message */
+    /*
+     * The error without advice, as a static or borrowed string. It is NULL if there is no
+     * error, and "" if the error is the whole message.
+     */
+    const char *error;
     struct dc_cause cause;
 };
 
 struct dc_action {
     enum dc_action_kind kind;
-    uint64_t wait_ms; /* REST: plan again after so long; 0: only when something changes */
-    const char *node; /* borrowed from the observation; "" where the action needs none */
-    const char
-        *from; /* CREATE_HIDDEN_CLAIM, RECORD_FILL: see struct dc_obs_export; "": there */
-    const char *provisioner; /* ASK_VOLUME: who makes it; borrowed */
-    int64_t generation;      /* RECORD_FILL, *_FILL, CREATE_WORKER: fencing number */
-    bool later; /* START_FILL: without the volume, until somebody sends an upload */
-    bool sends; /* RECORD_FILL: somebody sends an upload, and the volume is attached for it */
-    bool writer_stopped;   /* RECORD_FILL: the recorded worker pod is known to have stopped */
-    struct dc_route route; /* CREATE_HIDDEN_CLAIM */
+    uint64_t wait_ms; /* For DC_ACT_REST: when to plan again. 0 waits for a change. */
+    const char *node; /* Borrowed from the observation. "" if the action needs no node. */
+    /*
+     * The node of a second agent (see struct dc_obs_export) to record on the temporary PVC, or
+     * "".
+     */
+    const char *from;
+    const char *provisioner; /* For DC_ACT_ASK_VOLUME. Borrowed from the observation. */
+    /*
+     * The fencing number for recording, starting or stopping a fill, or creating a worker pod.
+     */
+    int64_t generation;
+    bool later; /* Start the fill without a volume, to wait for an upload. */
+    bool sends; /* Record that a client is uploading, so that the volume gets attached. */
+    bool writer_stopped;   /* Record that the previous worker pod is known to have stopped. */
+    struct dc_route route; /* The route to record on a new temporary PVC. */
     /* What the action may do to the PV of the temporary PVC. */
     struct dc_permit permit;
-    bool releases; /* RECORD_DONE: our finalizer off the hidden claim with it */
-    bool
-        unused; /* RELEASE_HIDDEN_CLAIM, DROP_FINALIZER: and Kubernetes' own, which is for pods: none has it */
-    bool
-        discards; /* DELETE_HIDDEN_CLAIM: something went wrong and the hidden claim will be made again */
-    bool rejects;  /* DELETE_HIDDEN_CLAIM: no volume could be made for the node of our choice */
-    bool gives_up; /* The attempt must not continue, even if the reason passes. */
+    /* For DC_ACT_RECORD_DONE: also remove our finalizer from the temporary PVC. */
+    bool releases;
+    /* No pod uses the PVC, so remove the pvc-protection finalizer along with ours. */
+    bool unused;
+    /* The temporary PVC is deleted because of a failure, so the next attempt backs off. */
+    bool discards;
+    /* The temporary PVC is deleted because provisioning failed on the node that we chose. */
+    bool rejects;
+    bool gives_up;           /* The attempt must not continue, even if the cause goes away. */
     const char *failed_node; /* The attempt is given up for failing on this node, or NULL. */
-    bool by_pod; /* DELETE_HIDDEN_CLAIM: the next one is for a pod, as agents cannot fill it */
-    enum dc_strategy strategy; /* CREATE_HIDDEN_CLAIM of a Clone */
-    const char *why;           /* that strategy; static */
-    uint64_t bytes;            /* ... what it asks for; 0: what the claim does */
-    enum dc_refused refused;   /* of any kind: to be remembered for the claim */
-    bool displaces;            /* GIVE_UP_CACHE: it is the rival's */
-    bool next_class; /* DELETE_COPY_SOURCE: the next one is of another storage class */
+    bool by_pod; /* Direct mode has failed, so the next temporary PVC must use a worker pod. */
+    enum dc_strategy strategy; /* The strategy to record on the new temporary PVC of a Clone. */
+    const char *why;           /* The reason for choosing `strategy`. */
+    uint64_t bytes; /* The size of a new temporary PVC, or 0 for that of the user's PVC. */
+    /* An operation that the driver has refused, to be remembered for this PVC. */
+    enum dc_refused refused;
+    bool displaces;  /* For DC_ACT_GIVE_UP_CACHE: evict another cache PVC to make room. */
+    bool next_class; /* For DC_ACT_DELETE_COPY_SOURCE: try another StorageClass next. */
     struct dc_report report;
 };
 
-/* Of copies and exports alike; takes the name of the claim that is read, and the cause. */
+/*
+ * A format string for copies and exports. Its arguments are the name of the source PVC and the
+ * driver's error.
+ */
 #define DC_PLAN_DEVICE_SHARED                                                                \
     "the CSI driver has not cloned PVC %s, so a worker pod reads the original device; if a " \
     "pod of that PVC starts on the same node meanwhile and stays in ContainerCreating, "     \
     "delete that pod once (%.300s)"
 
-/* After losing this many volumes in a row, a PVC gets only one per hour, because disks cost money. */
+/*
+ * After losing this many volumes in a row, a PVC gets only one per hour, because disks cost
+ * money.
+ */
 #define DC_PLAN_RESTARTS_MAX 10u
 
-/* The reason of a cache claim that is to free its room. */
+/* The reason that is recorded on a cache PVC when it is evicted to make room. */
 #define DC_PLAN_NO_ROOM "NoRoom"
 
-/* Of claims and Imports alike. */
+/* Reasons for not caching a source, which are reported on both PVCs and Imports. */
 #define DC_PLAN_ENCRYPTED "encrypted sources are not cached"
 #define DC_PLAN_NO_VERSION                                                                 \
     "the source has no strong ETag, date or digest that tells its versions apart, or the " \
     "node agents are older than the controller"
 
-/* *ret borrows from o. Any thread. */
+/* Chooses the next action. `*ret` borrows strings from `o`. Thread-safe. */
 void dc_plan_next(const struct dc_observed *o, struct dc_action *ret);
 
 /*
- * The same for an Import alone, whose source nobody has looked at: of it, of its secrets, of the probe and of
- * agents.any_node. READ_SECRETS, PROBE or REST.
+ * Chooses the next action for an Import that needs a probe: READ_SECRETS, PROBE or REST. Uses
+ * only the facts about the source, its Secrets, the probe and the agents.
  */
 void dc_plan_import(const struct dc_observed *o, struct dc_action *ret);
 
-const char *dc_action_name(enum dc_action_kind kind); /* for logs and metrics: "ATTACH" */
-const char *dc_phase_name(enum dc_phase phase);       /* "Filling"; NONE: "" */
+/* Returns a name such as "ATTACH", for logs and metrics. */
+const char *dc_action_name(enum dc_action_kind kind);
+/* Returns a name such as "Filling", or "" for DC_PHASE_NONE. */
+const char *dc_phase_name(enum dc_phase phase);
 
-/* Whether a fill may take one of `limit` attach slots (0: no limit) beside those that are taken. */
+/*
+ * Whether a fill may take another of a node's `limit` attach slots. A limit of 0 means
+ * unlimited.
+ */
 bool dc_plan_grants_slot(const struct dc_obs_claim *claim, size_t limit, size_t ours,
                          size_t others);
 
-/* Does a failure with this reason get better by itself? retryable: who told it says so. */
+/*
+ * Whether a failure with this reason is temporary. `retryable` is the flag from the agent's
+ * report.
+ */
 bool dc_plan_passes(const char *reason, bool retryable);
 
-/* The wait before try n + 1, n >= 1: 0.5 s doubled each time up to 60 s, 25 % either way. */
+/*
+ * Returns the delay after `n` failures. It starts at 0.5 s and doubles up to 60 s, with 25 %
+ * jitter.
+ */
 uint64_t dc_plan_backoff_ms(unsigned n, uint8_t jitter);
 
 /*
- * An ordinary wait that does not end becomes a warning. No clock of its own.
- *
- * Provisioners, attachers, kubelet and kube-controller-manager say nothing when they do not run, or are stuck.
+ * After this long without progress, a normal wait becomes a warning. Provisioners, attachers,
+ * kubelet and kube-controller-manager report nothing when they are down or stuck.
  */
 #define DC_STALL_MINUTES 10u
 
-/* Of one claim. Zero-initialise. */
+/* Tracks how long one PVC has been waiting. Initialise it with zeros. */
 struct dc_stall {
-    uint64_t hash,
-        since_ms; /* of what it waits for, and how far its fill is; 0: it does not wait */
-};
-
-/* After each plan: may turn the report into a warning with the same reason, and sets a time to look again. */
-void dc_stall_check(struct dc_stall *stall, const struct dc_observed *o, uint64_t pulled_bytes,
-                    struct dc_action *a);
-
-/* Whether a clone must be copied so that it ends in zeros. */
-bool dc_clone_needs_zeroing(const struct dc_observed *o);
-
-/* Of one claim. Zero-initialise. */
-struct dc_cache_trouble {
-    uint64_t since_ms;      /* its first warning since it has last got on; 0: none */
-    uint64_t durable_bytes; /* then */
-    uint64_t lack_ms;       /* since when it lacks room; 0: it does not */
-    uint64_t calm_ms;       /* ... and nothing has been freeing any */
+    /*
+     * A hash of the status message and the progress (0 if not waiting), and when it last
+     * changed.
+     */
+    uint64_t hash, since_ms;
 };
 
 /*
- * After dc_stall_check(), and with refusals in the report: a failure, or warnings without progress, end the use of a cached volume;
- * and the cache yields to a claim that lacks room.
+ * Turns the report of a stalled wait into a warning with the same reason, or schedules the next
+ * check.
+ */
+void dc_stall_check(struct dc_stall *stall, const struct dc_observed *o, uint64_t pulled_bytes,
+                    struct dc_action *a);
+
+/* Whether a clone must be copied so that the space beyond the source's size is zeroed. */
+bool dc_clone_needs_zeroing(const struct dc_observed *o);
+
+/* Tracks one PVC's problems with the cache. Initialise it with zeros. */
+struct dc_cache_trouble {
+    uint64_t since_ms;      /* The time of the first warning since the last progress, or 0. */
+    uint64_t durable_bytes; /* The progress at `since_ms`. */
+    uint64_t lack_ms;       /* Since when the PVC has lacked quota or storage, or 0. */
+    /* Since when no eviction has been in progress during the shortage, or 0. */
+    uint64_t calm_ms;
+};
+
+/*
+ * Abandons a cached volume after a failure, or after warnings without progress, and evicts
+ * cache PVCs for a PVC that lacks room. The report must already include stalls and API errors.
  */
 void dc_cache_check(struct dc_cache_trouble *trouble, const struct dc_observed *o,
                     struct dc_action *a);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/plan_action.c - what all phases decide and report with. */
+/* plan/plan_action.c - helpers with which all steps set the action and the report. */
 #include <fnmatch.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -19,7 +19,7 @@ const char *dc_action_name(enum dc_action_kind kind)
         DC_ACTIONS(X)
 #undef X
     };
-    /* Logs and metrics have these under the names that they were released with. */
+    /* These actions keep their released names in logs and metrics. */
     static const char *const released[DC_ACT_COUNT] = {
         [DC_ACT_SHARE_SNAPSHOT] = "HAND_OVER",
         [DC_ACT_CREATE_COPY_SOURCE] = "CREATE_STAND",
@@ -136,11 +136,9 @@ bool plan_record_next(const struct dc_observed *o, bool sends, struct dc_action 
 /* --- Failures --- */
 
 /*
- * Which failures end a fill, and what a person has to change after one.
- *
- * Only what a person alone can correct ends a fill: the source, its credentials, the size. All
- * else gets better by itself, however long it takes (a driver that is away, a server that is down, a
- * full node), and is tried for ever, as kubelet does. So is a reason that nobody has heard of.
+ * Returns what has to change after a failure. Only errors that a user must correct end a fill,
+ * such as a wrong source, credentials or size. All others, including unknown reasons, are
+ * retried forever, as kubelet does.
  */
 
 static enum dc_remedy find_remedy(const char *reason, bool retryable)
@@ -211,7 +209,10 @@ void plan_report_remedy(const struct dc_observed *o, const char *reason, const c
 
 #define STALL_MS (DC_STALL_MINUTES * UINT64_C(60000))
 
-/* A warning has said what is wrong; people may take as long as they like; and the claim of a cached volume is watched itself. */
+/*
+ * Whether the wait can count as a stall. Warnings already explain the problem, users may take
+ * any time, and the PVCs ahead in a queue or in the cache are monitored themselves.
+ */
 static bool is_ordinary_wait(const struct dc_action *a)
 {
     const struct dc_report *r = &a->report;

@@ -2,22 +2,23 @@
 /*
  * plan/plan_attachment.c - our VolumeAttachment, for drivers that attach volumes.
  *
- * It is created once node and generation are on the temporary PVC. Deleting it detaches the disk
- * whoever else has attached it to that node, so it is gone before the volume changes hands.
+ * It is created once node and generation are on the temporary PVC. Deleting it detaches the
+ * disk whoever else has attached it to that node, so it is gone before the volume changes
+ * hands.
  *
- * The exception is a pod that is about to start on the same node. Kubernetes then finds the disk
- * attached, and our object is removed without a detach.
+ * The exception is a pod that is about to start on the same node. Kubernetes then finds the
+ * disk attached, and our object is removed without a detach.
  */
 #include "plan/steps.h"
 
-/* Nothing announces that a reservation has ended. */
+/* No watch event signals a free attach slot, so poll at this interval. */
 #define QUEUE_POLL_MS 1000u
 /* How long our attachment waits for Kubernetes to take it over. */
 #define TAKEOVER_MS 60000u
 
 /*
- * Fills take at most half of the slots and leave one free, but one fill can always proceed. For a
- * PVC that a pod waits for, the scheduler has set a slot aside.
+ * Fills take at most half of the slots and leave one free, but one fill can always proceed. For
+ * a PVC that a pod waits for, the scheduler has set a slot aside.
  */
 bool dc_plan_grants_slot(const struct dc_obs_claim *claim, size_t limit, size_t ours,
                          size_t others)
@@ -85,7 +86,9 @@ static bool hand_over(const struct dc_observed *o, struct dc_action *a)
         return plan_do(a, DC_ACT_HAND_OVER_ATTACHMENT);
     if (t->successor == DC_SUCCESSOR_PENDING)
         return plan_do(a, DC_ACT_REST);
-    /* KubeVirt replaces its pod at this point, and our detach would race with the next attach. */
+    /*
+     * KubeVirt replaces its pod at this point, and our detach would race with the next attach.
+     */
     return t->may_be_taken && plan_must_wait(o, t->offered_ms, TAKEOVER_MS, a);
 }
 

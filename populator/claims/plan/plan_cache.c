@@ -1,24 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_cache.c - a claim of an Import or Clone with a cache, and the claims of that cache themselves.
+ * plan/plan_cache.c - plans PVCs whose source has a cache, and the cache's own PVCs.
  *
- *     ask the source -> take a spare of that version, or clone its cached volume, or ask for one and wait -> else read the source
- *
- * Whatever goes wrong with a cached volume, it is given up, and all who have to do with it read the source.
+ * After probing the source's version, a PVC takes a spare, clones the cached volume, or
+ * requests one and waits. If anything goes wrong with a cached volume, it is marked as
+ * unusable, and its PVCs read the source directly.
  */
 #include "plan/steps.h"
 
-/* From the first warning. Drivers that refuse a restore are found out in less, and the volume is copied then. */
+/*
+ * How long warnings may last before a cached volume is abandoned. A driver that refuses a
+ * restore is detected sooner, and the volume is then copied.
+ */
 #define TROUBLE_MS 120000u
 
-/* For a quota to count what was freed, and for the claim to try again. */
+/* The pause between evictions, in which the quota is updated and the PVC retries. */
 #define CALM_MS 5000u
 
 #define NO_PROBE "no node agent can ask the source for its version"
 
-/* --- Before there is a hidden claim --- */
+/* --- Before the temporary PVC exists --- */
 
-/* Where the cache cannot be used, the origin of a Clone is its own. */
+/* Whether the PVC is cloned from a cached volume rather than from the user's source. */
 static bool is_from_cached(const struct dc_observed *o)
 {
     return o->origin.clone && o->cache.state == DC_CACHED_READY;
@@ -99,9 +102,12 @@ void plan_report_cache(const struct dc_observed *o, struct dc_action *a)
             c->state == DC_CACHED_UNUSABLE ? c->problem : "no volume could be kept in it");
 }
 
-/* --- With a hidden claim, or as a claim of the cache --- */
+/* --- Running attempts, and the cache's own PVCs --- */
 
-/* A copy counts only if what was read has outlasted it: the rebind looks at that once more. */
+/*
+ * Even a finished copy is valid only if the cached volume still exists. The rebind checks that
+ * again.
+ */
 static bool is_cached_lost(const struct dc_observed *o)
 {
     if (!o->origin.clone || !o->hidden.ours)
@@ -133,7 +139,7 @@ bool plan_cached(const struct dc_observed *o, struct dc_action *a)
     return plan_start_over(o, a);
 }
 
-/* --- After each plan --- */
+/* --- Abandoning and evicting cached volumes --- */
 
 static bool depends_on_cache(const struct dc_observed *o)
 {
@@ -147,14 +153,16 @@ static bool depends_on_cache(const struct dc_observed *o)
     return is_from_cached(o) && !plan_set(o->hidden.populated);
 }
 
-/* The claim waits for something else by now, such as a source that does not answer. */
+/*
+ * Whether a snapshot or copy source remains from a cached volume that the PVC no longer uses.
+ */
 static bool has_leftovers(const struct dc_observed *o)
 {
     return (o->shared_snapshot.exists || o->copy_source.exists) && !o->hidden.exists &&
            !o->origin.clone && (o->cache.of_clone || plan_same(o->claim.source_kind, "Import"));
 }
 
-/* The claim has not failed: the source is still to be tried. */
+/* Abandons the cached volume. The PVC stays Pending, because it can still read the source. */
 static void give_up(const struct dc_observed *o, struct dc_action *a)
 {
     if (o->shortage.lacks == DC_LACKS_QUOTA)
@@ -167,8 +175,8 @@ static void give_up(const struct dc_observed *o, struct dc_action *a)
 }
 
 /*
- * One cache claim at a time. A filled volume outlasts a queue of other claims, and goes only for one that does without a cache
- * itself.
+ * Evicts one cache PVC at a time. A populated cached volume is evicted only after a lasting
+ * shortage, and only for a PVC that does not depend on the cache.
  */
 static bool displace_rival(struct dc_cache_trouble *t, const struct dc_observed *o,
                            struct dc_action *a)

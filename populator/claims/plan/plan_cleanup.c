@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_cleanup.c - taking down: a claim that is deleted or gone, a hidden claim that is discarded.
+ * plan/plan_cleanup.c - cleans up after a deleted PVC or an abandoned attempt.
  *
- * Order: the fill first (no volume is pulled from under a writer), then the volume's reclaim policy, then
- * the hidden claim, then our finalizer on the hidden claim, and the claim's finalizer only when the hidden claim is really gone, or the claim waited for an upload,
- * or that takes too long: what is hidden names the claim by its UID, and is taken down without it just as well.
+ * The writer is stopped first, so that its volume is never removed under it. Then the reclaim
+ * policy is set, the temporary PVC is deleted, and its finalizer is removed.
+ *
+ * The user's PVC normally keeps our finalizer until the end. It is released earlier if it was
+ * waiting for an upload, or if the cleanup takes too long. Temporary objects carry its UID, so
+ * they can be cleaned up without it.
  */
 #include "plan/steps.h"
 
-/* How long after its grace a pod may still be there before people are told. */
+/* How long a pod may outlast its grace period before a warning is reported. */
 #define STUCK_MS 30000u
-/* How long a claim that is deleted, and so its namespace, waits for a node or a driver. */
+/* How long a terminating PVC, and thus its namespace, waits for a node or a driver. */
 #define HOLD_MS 120000u
 /* With the back-off, this many calls to an agent take about ten minutes. */
 #define UNANSWERED_CALLS 17u
@@ -45,8 +48,8 @@ bool plan_drop_copy_source(const struct dc_observed *o, struct dc_action *a)
 }
 
 /*
- * A snapshot that is deleted while the driver takes it goes when it is taken, not before; and
- * csi-snapshotter, up to 8.7, may then overlook it until its next resync, for 15 minutes.
+ * Wait for CreateSnapshot to finish before deleting. Deleting earlier gains nothing, and
+ * csi-snapshotter up to 8.7 may then miss the deletion until its resync 15 minutes later.
  */
 bool plan_drop_snapshot(const struct dc_observed *o, struct dc_action *a)
 {
@@ -57,21 +60,21 @@ bool plan_drop_snapshot(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, h->deleting || h->taking ? DC_ACT_REST : DC_ACT_DELETE_SNAPSHOT);
 }
 
-/* The claim's finalizer does not wait for one that lingers, which is taken down after that. */
+/* If deleting the snapshot may be slow, do it after the PVC's finalizer has been removed. */
 static bool drop_last_snapshot(const struct dc_observed *o, struct dc_action *a)
 {
     return !(o->shared_snapshot.lingers && o->claim.finalizer) && plan_drop_snapshot(o, a);
 }
 
-/* The volume still belongs to the hidden claim, so it dies with it. */
+/* Whether the PV is still bound to the temporary PVC, and would be released with it. */
 static bool names_hidden_claim(const struct dc_observed *o)
 {
     return plan_same(o->volume.claim_uid, o->hidden.uid);
 }
 
 /*
- * A fill can only have begun on a volume, or waits for who sends before there is one. It ends by itself or by a
- * confirmed cancel.
+ * Whether an agent may still be running the fill. A fill needs a PV unless it waits for an
+ * upload, and runs until it ends or its cancellation is confirmed.
  */
 static bool may_be_writing(const struct dc_observed *o)
 {
@@ -83,13 +86,13 @@ static bool may_be_writing(const struct dc_observed *o)
         p->route.writer != DC_WRITER_AGENT)
         return false;
     if (state == DC_FILL_FAILED)
-        return o->fill.restarted; /* a request that was held up may take it up again */
+        return o->fill.restarted; /* A delayed StartFill could still resume the fill. */
     return state == DC_FILL_UNKNOWN || state == DC_FILL_RUNNING;
 }
 
 /*
- * An attached volume is never taken from a node that is up: its device could be given to another
- * volume while the agent writes to it.
+ * An attached volume is never taken from a node that is up: its device could be given to
+ * another volume while the agent writes to it.
  */
 bool plan_can_abandon_agent(const struct dc_observed *o)
 {
@@ -102,8 +105,9 @@ bool plan_cancel_fill(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
 
+    /* The agent cannot confirm the cancellation, so the volume is never used again. */
     if (o->agents.fill_node_gone || plan_can_abandon_agent(o))
-        return false; /* Nobody can confirm it, so the volume is never used again. */
+        return false;
     if (!o->agents.on_fill_node) {
         plan_report(a, a->report.phase, DC_EVENT_WARNING, "AgentLost",
                     "waiting for the decant-node agent on node %s to release PV %s: %s",
@@ -127,7 +131,10 @@ bool plan_stop_writer(const struct dc_observed *o, struct dc_action *a)
     return plan_end_export(o, a) || plan_detach(o, a);
 }
 
-/* Sets the reclaim policy before the temporary PVC goes. Returns false if it is right. */
+/*
+ * Sets the reclaim policy before the temporary PVC is deleted. Returns false if no change is
+ * needed.
+ */
 static bool settle_policy(const struct dc_observed *o, struct dc_action *a)
 {
     const enum dc_disposal disposal = dc_choose_disposal(dc_attempt_of(o));
@@ -142,7 +149,7 @@ bool plan_discard(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
 
-    if (!p->ours) /* an attachment is of a hidden claim that was taken away by force */
+    if (!p->ours) /* A pod or attachment can remain if the temporary PVC was force-deleted. */
         return plan_drop_worker(o, a) || plan_detach(o, a) || plan_drop_copy_source(o, a) ||
                drop_last_snapshot(o, a);
     if (plan_stop_writer(o, a))
@@ -156,7 +163,7 @@ bool plan_discard(const struct dc_observed *o, struct dc_action *a)
         return plan_do(a, DC_ACT_DELETE_HIDDEN_CLAIM);
     }
     if (!p->finalizer)
-        return plan_do(a, DC_ACT_REST); /* until it is gone */
+        return plan_do(a, DC_ACT_REST); /* Wait for the temporary PVC to disappear. */
     if (plan_await_late_volume(o, a))
         return true;
     a->unused = !dc_writer_is_pod(p->route.writer) && !p->used;
@@ -171,14 +178,17 @@ bool plan_start_over(const struct dc_observed *o, struct dc_action *a)
     return more;
 }
 
-/* The claim goes at once, as Kubernetes has nothing to protect either: no volume, and no pod that has the claim. */
+/* Removes our finalizer. If the PVC has no PV and no pod, pvc-protection is removed too. */
 static bool release_claim(const struct dc_observed *o, struct dc_action *a)
 {
     a->unused = !plan_set(o->claim.volume_name) && !o->claim.used;
     return plan_do(a, DC_ACT_DROP_FINALIZER);
 }
 
-/* a is the next step of taking down, for which the claim is held only so long. True always. */
+/*
+ * Replaces the cleanup action `a` with releasing the user's PVC once that has waited for
+ * HOLD_MS. Always returns true.
+ */
 static bool limit_hold(const struct dc_observed *o, struct dc_action *a)
 {
     uint64_t passed_ms = o->now_ms - o->claim.deleting_ms;
@@ -209,7 +219,10 @@ bool plan_ending(const struct dc_observed *o, struct dc_action *a)
                 "the PVC is being deleted; stopping the transfer and discarding its data");
     bool held = u->exists && u->finalizer;
     bool awaits = o->hidden.ours && !plan_set(o->hidden.populated);
-    /* Thousands may wait for uploads, and be deleted together: the hidden claim goes after the claim, as a volume does. */
+    /*
+     * Thousands of PVCs may be waiting for uploads and be deleted together, so release them
+     * before their temporary PVCs.
+     */
     bool goes_first = held && awaits && plan_same(u->source_kind, "Upload");
 
     if (goes_first ? plan_stop_writer(o, a) : plan_discard(o, a))
@@ -220,13 +233,12 @@ bool plan_ending(const struct dc_observed *o, struct dc_action *a)
 /* --- Uninstalling --- */
 
 /*
- * Decant is being uninstalled: claims that are not filled are let go of.
- *
- * Without a controller nobody could delete a claim that has our finalizer, nor the namespace of hidden
- * claims. A volume that is filled already goes to its claim in the usual way.
+ * When Decant is uninstalled, unfinished PVCs are released. Otherwise our finalizers would
+ * block their deletion, and that of the volumes namespace. Populated PVs are still bound as
+ * usual.
  */
 
-/* The cluster has bound it, or is about to: what is left to do there takes a moment. */
+/* Whether the PVC is bound or about to be, so that finishing it takes only a moment. */
 static bool is_filled(const struct dc_observed *o)
 {
     const struct dc_obs_claim *u = &o->claim;
@@ -241,7 +253,10 @@ bool plan_release(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->releasing || is_filled(o))
         return false;
-    /* After a restore of etcd, the PV may arrive with a user's data. Wait in order to retain it. */
+    /*
+     * After a restore of etcd, the PV may arrive with a user's data. Wait in order to retain
+     * it.
+     */
     if (o->volume.history == DC_HISTORY_MAYBE_USED && !o->volume.exists)
         return false;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "Uninstalling",

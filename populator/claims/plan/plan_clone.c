@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_clone.c - a Clone: who may, by which strategy, and the snapshot that it goes through. Where the
- * driver cannot, it is copied: plan_copy.c.
+ * plan/plan_clone.c - checks a Clone's permission and source, and chooses its strategy.
+ * plan_copy.c handles clones that the driver cannot make.
  *
- * Permission is asked before anything is looked at, so that nobody learns what there is in another
- * namespace. A driver that clones reads a snapshot in the hidden namespace; one of a claim is taken
- * after all the claims that it is for were made, so that each has what was written before it.
+ * Permission is checked first, so that users learn nothing about other namespaces. A shared
+ * snapshot of a PVC is taken after all of its target PVCs were created, so each gets everything
+ * that was written before its creation.
  */
 #include "base/num.h"
 #include "base/volume/claim_size.h"
@@ -76,7 +76,10 @@ static bool wrong_origin(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
-/* A Clone that asks for the driver is refused only for what is known about that driver. */
+/*
+ * If spec.strategy demands a CSI clone, refuse it only if the driver is known not to zero the
+ * extra space.
+ */
 bool dc_clone_needs_zeroing(const struct dc_observed *o)
 {
     return o->claim.request_bytes > o->origin.bytes &&
@@ -85,9 +88,7 @@ bool dc_clone_needs_zeroing(const struct dc_observed *o)
              o->origin.pinned != DC_STRATEGY_CSI));
 }
 
-/*
- * Why the driver's clone would be wrong, though the driver might make it; NULL: it would not.
- */
+/* Returns why a clone by the driver would be incorrect even if it succeeded, or NULL. */
 static const char *find_flaw(const struct dc_observed *o)
 {
     const struct dc_obs_origin *s = &o->origin;
@@ -109,7 +110,7 @@ static const char *find_flaw(const struct dc_observed *o)
     return NULL;
 }
 
-/* Why the driver cannot do it; NULL: it can. */
+/* Returns why the CSI driver cannot make the clone, or NULL if it can. */
 static const char *not_csi(const struct dc_observed *o)
 {
     const struct dc_obs_origin *s = &o->origin;
@@ -134,7 +135,10 @@ static const char *not_csi(const struct dc_observed *o)
     return plan_refusal(o);
 }
 
-/* By which strategy; a->strategy and a->why say so. True: by none. */
+/*
+ * Sets `a->strategy` and `a->why`. Returns true, with a failure report, if no strategy is
+ * possible.
+ */
 static bool choose_strategy(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
@@ -155,7 +159,10 @@ static bool choose_strategy(const struct dc_observed *o, struct dc_action *a)
     return false;
 }
 
-/* For a source of that size. A device of a disk.img may be larger than the disk: the agent sees, before it writes. */
+/*
+ * Returns the minimum PVC size for a source of `bytes`. From Filesystem to Block it is 0,
+ * because only the agent can check the size of disk.img.
+ */
 static uint64_t least_bytes(const struct dc_observed *o, uint64_t bytes)
 {
     if (o->origin.block == o->claim.block)
@@ -170,7 +177,10 @@ static uint64_t needed_bytes(const struct dc_observed *o)
     return least > o->origin.bytes ? dc_claim_needed_bytes(o->origin.bytes, false) : least;
 }
 
-/* What the driver has added to the source's request is added to the claim's, too. */
+/*
+ * Chooses the temporary PVC's size. If the driver rounded up the source's size, the clone must
+ * be as large.
+ */
 static void choose_bytes(const struct dc_observed *o, struct dc_action *a)
 {
     if (a->strategy == DC_STRATEGY_CSI && plan_must_expand(o))
@@ -217,7 +227,7 @@ bool plan_await_consumer(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
-/* Of what the source named before, or of a claim that has been made again since: of no use to the claim. */
+/* Deletes a snapshot or copy source that was created for an earlier source of the Clone. */
 static bool is_left_over(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->copy_source.other && !o->shared_snapshot.other)
@@ -229,7 +239,10 @@ static bool is_left_over(const struct dc_observed *o, struct dc_action *a)
                                 : plan_drop_snapshot(o, a) || plan_do(a, DC_ACT_REST);
 }
 
-/* Nobody can tell whether a snapshot that was under way is from before the writer: it goes. */
+/*
+ * Waits while the source is being written. A snapshot in progress is deleted, because it may
+ * include partial writes.
+ */
 static bool is_written(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
@@ -262,7 +275,8 @@ bool plan_clone(const struct dc_observed *o, struct dc_action *a)
         return true;
     if (a->strategy == DC_STRATEGY_COPY)
         return plan_copy(o, a);
-    if (o->class.per_tenant) /* the tenant claim names the source itself */
+    /* The proxy PVC in the user's namespace references the source directly. */
+    if (o->class.per_tenant)
         return false;
     return o->origin.by_volume ? plan_second_volume(o, a) : plan_share_snapshot(o, a);
 }

@@ -1,32 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_copy.c - a Clone that is copied: by whom, and what is read.
+ * plan/plan_copy.c - plans a Clone that Decant has to copy.
  *
- * An agent copies where it may call the drivers of both volumes, and has none of the source to attach:
- * on a node that reaches both, or from one node to another. Else a pod of ours does, as kubelet brings
- * it volumes of any driver; or two, one of which reads for the other what that cannot reach.
+ * Agents copy if they may call both CSI drivers and the source needs no VolumeAttachment,
+ * either on one node or between two. Otherwise a worker pod copies, or a pair of pods if no
+ * node can reach both volumes.
  *
- * What is read is the source's own volume while nobody else uses it; a pod is given that by a second
- * name, as it sees claims of the hidden namespace alone. A snapshot, which only its driver can read,
- * and a claim in use are read by way of a volume that the driver makes from a snapshot. A copy whose
- * source somebody begins to use is thrown away.
+ * An unused source PVC is read directly. A worker pod can mount only PVCs in the volumes
+ * namespace, so it gets an alias PV for the same storage. A snapshot, or a PVC in use, is read
+ * through a scratch volume that is restored from a snapshot. A direct copy is discarded if a
+ * pod starts to use its source.
  */
 #include "plan/steps.h"
 
-/* The wait for the driver's clone of a device has a deadline, which nothing announces. */
+/* No watch event signals that the clone of a device has timed out, so poll at this interval. */
 #define CLONE_POLL_MS 1000u
 
-/* --- By whom --- */
+/* --- Checking for an agent or worker pod --- */
 
 static bool has_selected_node(const struct dc_observed *o)
 {
     return o->class.wait_for_consumer && plan_set(o->claim.selected_node);
 }
 
-/*
- * Whatever the pod is to copy, the scheduler finds a node for it that reaches both volumes; but the
- * pod of the claim may run where the source cannot be reached.
- */
+/* Reports that the copy needs a worker pod, if the PodTemplate is missing. */
 static bool no_pod(const struct dc_observed *o, const char *why, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
@@ -42,7 +39,10 @@ static bool no_pod(const struct dc_observed *o, const char *why, struct dc_actio
     return false;
 }
 
-/* The pod is to run where the source cannot be reached: it is read from another node. */
+/*
+ * If the PVC's node cannot reach the source, chooses another node to read from. Returns true,
+ * and waits, if there is none.
+ */
 static bool report_elsewhere(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
@@ -71,7 +71,7 @@ static bool no_agent(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
-/* --- What is read --- */
+/* --- Preparing the source --- */
 
 static bool no_class(const struct dc_observed *o, struct dc_action *a)
 {
@@ -85,7 +85,9 @@ static bool no_class(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
-/* A snapshot is read by its driver alone, and a claim in use only through one. */
+/*
+ * Whether the copy reads a restored snapshot, because the source is a snapshot or a PVC in use.
+ */
 static bool needs_snapshot(const struct dc_observed *o)
 {
     const struct dc_obs_origin *s = &o->origin;
@@ -94,7 +96,7 @@ static bool needs_snapshot(const struct dc_observed *o)
     return s->snapshot || (plan_set(s->user) && snapshots && plan_set(o->copy_source.class));
 }
 
-/* A volume from that snapshot, which is not there yet. */
+/* Creates the scratch volume from the snapshot, or waits for it. */
 static void await_restore(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_copy_source *t = &o->copy_source;
@@ -133,7 +135,7 @@ static bool in_use(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
-/* The source's own volume by a name for pods of ours, which is not there yet. */
+/* Creates the alias PV and its PVC, or waits for them to be bound. */
 static void await_second_volume(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_copy_source *t = &o->copy_source;
@@ -155,7 +157,7 @@ bool plan_second_volume(const struct dc_observed *o, struct dc_action *a)
     return !t->ready;
 }
 
-/* False: a pod can begin. */
+/* Has the driver clone the source device. Returns false once the worker pod can start. */
 static bool await_device_clone(const struct dc_observed *o, struct dc_action *a)
 {
     enum dc_device_clone_step step = o->copy_source.device;
@@ -171,7 +173,7 @@ static bool await_device_clone(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, step == DC_DEVICE_CLONE_WAIT ? DC_ACT_REST : DC_ACT_CLONE_DEVICE);
 }
 
-/* It was made for a pod, and the source is another volume by now, or in use. */
+/* Whether the alias PV must be deleted, because the source is in use or has a different PV. */
 static bool is_second_volume_over(const struct dc_observed *o)
 {
     const struct dc_obs_copy_source *t = &o->copy_source;
@@ -180,7 +182,7 @@ static bool is_second_volume_over(const struct dc_observed *o)
            (plan_set(o->origin.user) || !plan_same(t->second_volume_of, o->origin.volume));
 }
 
-/* What it holds is not what was to be copied. */
+/* Discards a copy source that Kubernetes has bound to an unrelated PV. */
 static bool not_restored(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "VolumeNotNew",
@@ -211,15 +213,15 @@ bool plan_copy(const struct dc_observed *o, struct dc_action *a)
     }
     if (in_use(o, a))
         return true;
-    if (plan_set(
-            o->copy_source.problem)) /* a temporary volume, from when the source was in use */
+    /* Delete a failing scratch volume, since the source can now be read directly. */
+    if (plan_set(o->copy_source.problem))
         return plan_drop_copy_source(o, a);
     if (why)
         await_second_volume(o, a);
     return why != NULL;
 }
 
-/* --- While it is read --- */
+/* --- During the copy --- */
 
 bool plan_copy_spoilt(const struct dc_observed *o, struct dc_action *a)
 {
@@ -236,7 +238,7 @@ bool plan_copy_spoilt(const struct dc_observed *o, struct dc_action *a)
     }
     if (o->copy_source.ready && plan_same(o->copy_source.volume, read)) {
         if (!plan_set(o->copy_source.second_volume_of))
-            return false; /* nobody else knows of it */
+            return false; /* Only Decant uses a scratch volume. */
         read = o->copy_source.second_volume_of;
     }
     if (!s->exists || !s->ready || !plan_same(s->volume, read)) {

@@ -1,26 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_fallback.c - what a Clone does next when the driver does not take its snapshot, restore it, or expand the volume.
+ * plan/plan_fallback.c - chooses a fallback if the driver fails to take, restore or expand a
+ * Clone's snapshot.
  *
- *     restore at the claim's size -> restore at the snapshot's size, and expand -> copy
+ * Decant first restores at the PVC's size, then restores at the snapshot's size and expands,
+ * and finally copies.
  *
- * Kubernetes has no field that tells a refusal from an error that passes, and some drivers answer with errors until a long
- * restore is done. So time decides: little where drivers are known to refuse, much elsewhere. Where nothing else can be tried,
- * the request stays with the driver, and the claim is reported as failed until that succeeds.
+ * Kubernetes does not distinguish permanent errors from temporary ones, and some drivers return
+ * errors throughout a long restore. So timeouts decide, which are short for operations that
+ * drivers commonly refuse. If no fallback is left, the request stays in place, and the PVC is
+ * reported as failed until it succeeds.
  */
 #include "base/num.h"
 #include "plan/steps.h"
 
-/* The sidecars try so often in about 15 seconds; but csi-provisioner tries again only after minutes if it is told INVALID_ARGUMENT. */
+/*
+ * The CSI sidecars make this many tries in about 15 seconds. A timeout is needed too, because
+ * csi-provisioner waits minutes after INVALID_ARGUMENT.
+ */
 #define FAILURES_MAX 5u
 #define REFUSAL_MS   30000u
 #define PATIENCE_MS  600000u
-/* For a driver that copies all data before it is done. */
+/* The timeout for drivers that copy all data before they report success. */
 #define SLOW_MS 86400000u
-/* Without csi-resizer nobody answers at all. */
+/* The timeout for an expansion. If csi-resizer is not installed, no error is ever reported. */
 #define EXPANSION_MS 120000u
 
-/* likely: it has failed at something that drivers refuse. */
+/*
+ * Whether to stop waiting for the driver. `likely` means that drivers commonly refuse the
+ * failed operation.
+ */
 static bool is_refused(const struct dc_observed *o, bool likely, struct dc_action *a)
 {
     static const uint64_t patience_ms[2][2] = {{PATIENCE_MS, REFUSAL_MS},
@@ -38,7 +47,7 @@ static const char *get_problem(const struct dc_observed *o)
                                        : "nothing was reported in time";
 }
 
-/* The source is a claim whose own volume may be copied, once nobody uses it. */
+/* Whether the source is a PVC that may be copied directly once it is unused. */
 static bool has_own_volume(const struct dc_observed *o)
 {
     return o->origin.pinned != DC_STRATEGY_CSI && o->origin.exists && !o->origin.snapshot;
@@ -49,7 +58,10 @@ static bool can_copy_own_volume(const struct dc_observed *o)
     return has_own_volume(o) && !plan_set(o->origin.user);
 }
 
-/* resized: the claim's size is not the snapshot's. A temporary volume is of no use if the driver is asked the same for it. */
+/*
+ * Whether a copy could succeed. A scratch volume helps only if it differs from the failed
+ * request in size (`resized`) or StorageClass.
+ */
 static bool can_copy(const struct dc_observed *o, bool resized)
 {
     const struct dc_obs_copy_source *t = &o->copy_source;
@@ -69,7 +81,7 @@ static void fall_back(const struct dc_observed *o, enum dc_refused refused, cons
                 "the driver did not %s, so %s: %.300s", what, next, get_problem(o));
 }
 
-/* Nothing else can be tried now. False: it is too early to say so. */
+/* Reports that no fallback is available. Returns false if it is too early to report that. */
 static bool report_stuck(const struct dc_observed *o, const char *what, struct dc_action *a)
 {
     const struct dc_obs_origin *s = &o->origin;
@@ -118,7 +130,8 @@ bool plan_snapshot_refused(const struct dc_observed *o, struct dc_action *a)
     if (!can_copy_own_volume(o))
         return report_stuck(o, what, a);
     fall_back(o, DC_REFUSED_SNAPSHOT, what, "the source is copied", a);
-    (void)plan_drop_snapshot(o, a); /* else it goes at the end */
+    /* A snapshot that cannot be deleted yet is deleted in the final cleanup. */
+    (void)plan_drop_snapshot(o, a);
     return true;
 }
 
@@ -160,7 +173,7 @@ static bool is_expansion_refused(const struct dc_observed *o, struct dc_action *
     return !plan_must_wait(o, o->driver_wait.since_ms, EXPANSION_MS, a);
 }
 
-/* What a node has to do of it is left to the claim's first pod: see dc_volume_rebind(). */
+/* Expansion on the node is left to the PVC's first pod. See dc_volume_rebind(). */
 bool plan_expand(const struct dc_observed *o, struct dc_action *a)
 {
     static const char what[] = "expand the restored volume";

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/plan_fill.c - what agents and worker pods have in common: a fill's progress and its end. */
+/*
+ * plan/plan_fill.c - what agents and worker pods have in common: a fill's progress and its end.
+ */
 #include <inttypes.h>
 
 #include "base/num.h"
@@ -45,7 +47,7 @@ bool plan_report_progress(const struct dc_observed *o, const char *node, struct 
     return true;
 }
 
-/* The source is another one than was looked at: its size and all else must be asked again. */
+/* Starts over, because the source has changed since the probe and must be validated again. */
 static bool source_changed(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "SourceChanged",
@@ -53,7 +55,7 @@ static bool source_changed(const struct dc_observed *o, struct dc_action *a)
     return plan_discard(o, a);
 }
 
-/* An upload may be waited for through any number of an agent's restarts. */
+/* Whether a restart of the agent has interrupted an upload. */
 static bool is_upload_cut(const struct dc_observed *o)
 {
     return plan_same(o->claim.source_kind, "Upload") && o->fill.restarted;
@@ -96,8 +98,8 @@ static bool attempt_failed(const struct dc_observed *o, struct dc_action *a)
 }
 
 /*
- * Without an attachment, the finalizer can go in the same write. No race loses the volume: whoever
- * gives it away and whoever reclaims it both write the PV, and one of them fails.
+ * Without an attachment, the finalizer can be removed in the same write. That cannot lose the
+ * volume: rebinding and reclaiming both update the PV, so only one of them succeeds.
  */
 bool plan_record_done(const struct dc_observed *o, struct dc_action *a)
 {
@@ -123,7 +125,7 @@ static void report_success(const struct dc_observed *o, struct dc_action *a)
 bool plan_conclude_fill(const struct dc_observed *o, struct dc_action *a)
 {
     if (o->fill.state == DC_FILL_CANCELLED) {
-        /* The reason for cancelling it has passed, but only a new generation may write. */
+        /* The cause of the cancellation is gone, but only a new generation may write. */
         a->from = o->export.node;
         return plan_record_next(o, o->hidden.sends, a);
     }

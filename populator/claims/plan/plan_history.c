@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_history.c - a volume that may have reached a user, although the API shows it as ours.
+ * plan/plan_history.c - a volume that may have reached a user, although the API shows it as
+ * ours.
  *
- * That happens when etcd is restored from a backup. Such a volume is never written or deleted (I20).
+ * That happens when etcd is restored from a backup. Such a volume is never written or deleted
+ * (I20).
  */
 #include "plan/steps.h"
 
-/* Agents answer within milliseconds, which is not worth a report. */
+/*
+ * Agents normally answer within milliseconds, so report only a wait that is longer than this.
+ */
 #define QUIET_MS 2000u
 #define POLL_MS  1000u
 
@@ -66,7 +70,10 @@ static bool ask_user(const struct dc_observed *o, struct dc_action *a)
                                                  : plan_do(a, DC_ACT_REST);
 }
 
-/* If the temporary PVC went first, the PV would arrive released, and be deleted. */
+/*
+ * Waits for the PV. If the temporary PVC were deleted first, the PV would arrive as Released,
+ * and be deleted.
+ */
 static bool await_volume(const struct dc_observed *o, struct dc_action *a)
 {
     if (o->hidden.deleting) {

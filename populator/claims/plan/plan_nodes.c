@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/plan_nodes.c - what ties a fill to nodes: a node of our choice, or a copy from another node. */
+/* plan/plan_nodes.c - waits for suitable nodes, and plans copies between two nodes. */
 #include "base/num.h"
 #include "plan/steps.h"
 
-/* --- A node of our choice --- */
-
-/* The claim is not to wait for a consumer: until there is a node of our choice for its volume. */
+/* --- Nodes that Decant chooses --- */
 
 bool plan_await_new_node(const struct dc_observed *o, struct dc_action *a)
 {
@@ -47,7 +45,9 @@ bool plan_leave_deleted_node(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_STRIP_NODE);
 }
 
-/* Nothing announces that a new node has had enough time to start. */
+/*
+ * No watch event signals that a new node's startup period has ended, so poll at this interval.
+ */
 #define ZONE_POLL_MS 30000u
 
 bool plan_await_zone(const struct dc_observed *o, struct dc_action *a)
@@ -79,11 +79,11 @@ void plan_add_placement(const struct dc_observed *o, struct dc_action *a)
 /* --- A copy between two nodes --- */
 
 /*
- * A copy between two nodes: the agent of the one exports what that of the other reads.
+ * In a copy between nodes, one agent serves the source and the other reads it.
  *
- * From where is on the hidden claim with node and generation, before any agent hears of it. The export has the same
- * generation as the fill; START_FILL begins it, and it is over before the hidden claim is done, given up or thrown
- * away: nothing of the source stays attached.
+ * Both nodes and the generation are recorded on the temporary PVC before any agent is called.
+ * START_FILL starts both jobs with that generation. The serving job is stopped before the
+ * attempt ends in any way, so the source never stays mounted.
  */
 
 bool plan_remote_copy(const struct dc_observed *o, struct dc_action *a)
@@ -119,7 +119,10 @@ bool plan_no_exporter(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
-/* The agent has no volume, and is waited for only while it may have the sender of an upload. */
+/*
+ * Stops the agent that waited for an upload. It has no volume, so it is skipped if it is not
+ * ready.
+ */
 static bool end_waiting(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_export *l = &o->export;

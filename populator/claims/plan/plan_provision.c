@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/plan_provision.c - the hidden claim exists and is not yet filled: until it is Bound, or has to go. */
+/* plan/plan_provision.c - gets the temporary PVC bound to a suitable PV, or discards it. */
 #include <inttypes.h>
 
 #include "base/num.h"
 #include "plan/steps.h"
 
-/* What kube-controller-manager may still have in its cache of a hidden claim that is gone. */
+/* How long a deleted temporary PVC may remain in the cache of kube-controller-manager. */
 #define UNHELD_MS 5000u
 
-/* A failed fill is taken up again for a person's word; that of another source by plan_outdated(). */
+/*
+ * Reports a permanent failure until the user requests a retry. plan_outdated() handles a
+ * changed source.
+ */
 static bool handle_failed(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
@@ -29,7 +32,7 @@ static bool handle_failed(const struct dc_observed *o, struct dc_action *a)
     return plan_let_go(o, a);
 }
 
-/* The volume as it was made, before a byte is written to it. */
+/* Fails before anything is written if the new PV could not be bound to the user's PVC. */
 static bool refuse_unfit(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_volume *v = &o->volume;
@@ -83,7 +86,10 @@ static bool check_bound(const struct dc_observed *o, struct dc_action *a)
     return plan_expand(o, a) || refuse_unfit(o, a);
 }
 
-/* Nothing is written to it or read from it, and it does not go with the hidden claim. */
+/*
+ * Starts over if the temporary PVC was bound to an existing PV. That PV is never read, written
+ * or deleted.
+ */
 static bool not_new(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->volume.foreign && !o->volume.returned)
@@ -95,7 +101,10 @@ static bool not_new(const struct dc_observed *o, struct dc_action *a)
     return plan_start_over(o, a);
 }
 
-/* While it is reserved nobody can use it; were it free too soon, it could be bound to the hidden claim again. */
+/*
+ * Frees a returned PV after a delay. If it were freed at once, it could be bound to the
+ * temporary PVC again.
+ */
 bool plan_returned(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_returned *r = &o->returned;
@@ -107,7 +116,7 @@ bool plan_returned(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_FREE_VOLUME);
 }
 
-/* Spares do not get here: plan_take_spare() has decided. */
+/* Dispatches to the route's supply. plan_take_spare() has already handled spares. */
 static bool acquire_volume(const struct dc_observed *o, struct dc_action *a)
 {
     static plan_step *const supplies[] = {
@@ -153,19 +162,19 @@ bool plan_provision(const struct dc_observed *o, struct dc_action *a)
     return p->phase == DC_HIDDEN_CLAIM_PENDING ? acquire_volume(o, a) : check_bound(o, a);
 }
 
-/* --- An outdated hidden claim --- */
+/* --- An outdated temporary PVC --- */
 
 /*
- * The hidden claim was made for another source than the one that the source is, or names, now.
- *
- * What the claim gets is what the source says when it gets it. So what was written for an earlier reading of the source, or read
- * from a claim or snapshot that was deleted and made again under its name, is thrown away, however far
- * it has come. An source that is gone says nothing, and the fill goes on with what the hidden claim has noted of it.
+ * A PVC must get the data that its source specifies at the time of binding. So an attempt is
+ * discarded, however far it has come, if the source is edited or the cloned object is
+ * recreated. If the source object is merely deleted, the fill continues with the spec that is
+ * recorded on the temporary PVC.
  */
 
 /*
- * A grant is for what there is under a name. Where the claim or snapshot is gone, only one from before it
- * went can have been for that.
+ * Whether the cloned object has been replaced. If it is gone, the data may be used only with a
+ * grant that is older than the temporary PVC, since a newer grant may be meant for another
+ * object of that name.
  */
 static bool is_origin_other(const struct dc_observed *o)
 {
@@ -177,8 +186,8 @@ static bool is_origin_other(const struct dc_observed *o)
 }
 
 /*
- * Nobody reads on what may not be read any more; a copy that is done waits for another grant. Without
- * the kind it cannot be told.
+ * Whether the permission for an unfinished copy has been revoked. A finished copy waits for a
+ * new grant instead. Without the ReferenceGrant CRD, a revocation cannot be detected.
  */
 static bool is_withdrawn(const struct dc_observed *o)
 {
@@ -188,7 +197,7 @@ static bool is_withdrawn(const struct dc_observed *o)
            !plan_set(p->populated) && o->fill.state != DC_FILL_SUCCEEDED;
 }
 
-/* The volume is the claim's already, or somebody else's: nothing is to be thrown away. */
+/* Whether the PV has left the temporary PVC, in which case it must not be discarded. */
 static bool is_given(const struct dc_observed *o)
 {
     return o->volume.exists && !plan_same(o->volume.claim_uid, o->hidden.uid);
@@ -206,7 +215,7 @@ bool plan_outdated(const struct dc_observed *o, struct dc_action *a)
     }
     if (!is_origin_other(o) && !is_withdrawn(o))
         return false;
-    /* Whether it is there is not told to who may not have it. */
+    /* Do not reveal whether the source exists to a user without permission. */
     if (!plan_not_granted(o, DC_PHASE_Pending, a))
         plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "CloneSourceGone",
                     "%s %s in namespace %s was deleted before the PVC was populated; starting "

@@ -7,7 +7,9 @@
 #pragma once
 #include "plan/plan.h"
 
-/* How soon to check again. No change announces that quotas have become readable. */
+/*
+ * How soon to check the quota again. No watch event signals that quotas have become readable.
+ */
 #define DC_QUOTA_RECHECK_MS 10000
 
 /* Whether the action allocates storage for a PVC that has none yet. */

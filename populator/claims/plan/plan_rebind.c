@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_rebind.c - from a filled hidden claim to a bound claim, and what is left to do after that.
+ * plan/plan_rebind.c - moves a populated PV to the user's PVC, and cleans up afterwards.
  *
- * The volume's claimRef decides before anything that the hidden claim says: once it names the claim, only the cluster's volume
- * controller acts. It has seen so when the claim is bound, and only then is the hidden claim deleted.
+ * The PV's claimRef takes precedence over the state of the temporary PVC. Once it references
+ * the user's PVC, Kubernetes completes the binding. The temporary PVC is deleted only after
+ * that.
  */
 #include "plan/steps.h"
 
-/* The volume names the claim, and the claim is bound to it: done, but for tidying up. */
+/* Removes the worker pod, the attachment and the temporary PVC after a successful binding. */
 static bool tidy_up(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
@@ -45,7 +46,10 @@ static void report_lost(const struct dc_observed *o, struct dc_action *a)
         o->claim.volume_name);
 }
 
-/* The claim is bound to another volume than the hidden claim's, or Lost: nothing is filled for it any more. */
+/*
+ * Reports the final result and releases a PVC that is Lost, or is bound to a PV that no
+ * temporary PVC holds.
+ */
 static bool give_up_claim(const struct dc_observed *o, struct dc_action *a)
 {
     bool ours = o->volume.populated && plan_same(o->volume.claim_uid, o->claim.uid);
@@ -60,8 +64,8 @@ static bool give_up_claim(const struct dc_observed *o, struct dc_action *a)
 }
 
 /*
- * All is done, but for what a former leader asked for and came only now. Or somebody else bound claim, which
- * we have not stopped: that must be told.
+ * Forgets a finished PVC, after deleting objects from a former leader's late requests. Warns if
+ * the PVC was bound to a PV that we did not populate.
  */
 static bool forget_claim(const struct dc_observed *o, struct dc_action *a)
 {
@@ -88,7 +92,7 @@ bool plan_bound(const struct dc_observed *o, struct dc_action *a)
     if (!hidden || u->lost || !plan_same(o->hidden.volume_name, u->volume_name))
         return give_up_claim(o, a);
     if (v->exists && !plan_same(v->claim_uid, u->uid))
-        return false; /* only the claim says so, and its owner may write that */
+        return false; /* Users can set volumeName, so only the PV's claimRef counts. */
     if (!v->exists || !u->bind_completed) {
         plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Rebinding",
                     "waiting for the cluster to finish binding PV %s", u->volume_name);
@@ -98,7 +102,7 @@ bool plan_bound(const struct dc_observed *o, struct dc_action *a)
     return tidy_up(o, a);
 }
 
-/* The hidden claim carries the completion marker and the volume is still its own. */
+/* Rebinds a populated PV once the worker pod and the attachments are out of the way. */
 static bool rebind_volume(const struct dc_observed *o, struct dc_action *a)
 {
     const char *volume = o->hidden.volume_name;
@@ -108,7 +112,9 @@ static bool rebind_volume(const struct dc_observed *o, struct dc_action *a)
                     "populated; waiting for the worker pod of PV %s to terminate", volume);
         return plan_drop_worker(o, a);
     }
-    /* A worker's attachment may stay for the next pod, unless that needs another access mode. */
+    /*
+     * A worker's attachment may stay for the next pod, unless that needs another access mode.
+     */
     const bool others =
         o->volume.attached && (o->claim.read_only || !dc_writer_is_pod(o->hidden.route.writer));
 
@@ -119,7 +125,10 @@ static bool rebind_volume(const struct dc_observed *o, struct dc_action *a)
                     "populated; waiting until the VolumeAttachment of PV %s is gone", volume);
         return plan_detach(o, a) || plan_do(a, DC_ACT_REST);
     }
-    /* Only now: while the claim waits for a grant, nothing of ours is in the way of the source's owner. */
+    /*
+     * Check the grant last, so that no pod or attachment of ours remains while the PVC waits
+     * for it.
+     */
     if (plan_not_granted(o, DC_PHASE_Rebinding, a))
         return plan_let_go(o, a);
     plan_report(a, DC_PHASE_Rebinding, DC_EVENT_NONE, "Rebinding",
@@ -144,5 +153,5 @@ bool plan_rebind(const struct dc_observed *o, struct dc_action *a)
         return false;
     if (plan_same(v->claim_uid, p->uid))
         return rebind_volume(o, a);
-    return false; /* somebody else's: plan_provision tells */
+    return false; /* The PV belongs to another PVC, which plan_provision() reports. */
 }

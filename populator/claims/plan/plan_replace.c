@@ -2,15 +2,16 @@
 /*
  * plan/plan_replace.c - replaces the node or the volume of an attempt that cannot succeed.
  *
- * A volume gets another writer only after the previous one has confirmed that it has stopped (I2).
- * Deleting or tainting a Node confirms nothing: the machine may be cut off from the cluster and
- * still reach the storage. A lease would not help either, because a paused machine completes its
- * writes when it resumes. So the PVC gets a new volume, and writers need no contact with the
- * controller to go on. Only a cloud disk is kept, because detaching it stops the old writer.
+ * A volume gets another writer only after the previous one has confirmed that it has stopped
+ * (I2). Deleting or tainting a Node confirms nothing: the machine may be cut off from the
+ * cluster and still reach the storage. A lease would not help either, because a paused machine
+ * completes its writes when it resumes. So the PVC gets a new volume, and writers need no
+ * contact with the controller to go on. Only a cloud disk is kept, because detaching it stops
+ * the old writer.
  *
- * A fill that keeps failing without progress gets a new volume too, on another node if possible.
- * Stored data is given up only if the volume or its agent is out of reach, because a new attempt
- * does not help against an outage of the source or of the whole storage.
+ * A fill that keeps failing without progress gets a new volume too, on another node if
+ * possible. Stored data is given up only if the volume or its agent is out of reach, because a
+ * new attempt does not help against an outage of the source or of the whole storage.
  */
 #include "plan/steps.h"
 
@@ -19,7 +20,7 @@
 #define MANY_TRIES 17u
 /* How long the cluster may try to attach the volume, or to start a worker pod. */
 #define START_S 600
-/* If so many new attempts have not helped, the cause is elsewhere. */
+/* If this many new attempts have not helped, the cause is not the node or the volume. */
 #define REPLACEMENTS_MAX 3u
 
 bool plan_leave_lost_writer(const struct dc_observed *o, struct dc_action *a)
@@ -36,7 +37,9 @@ static bool can_read_source_again(const struct dc_observed *o)
     return !o->source.single_request && !plan_same(o->claim.source_kind, "Upload");
 }
 
-/* Returns what is wrong with the node or the volume, or NULL if a new attempt would not help. */
+/*
+ * Returns what is wrong with the node or the volume, or NULL if a new attempt would not help.
+ */
 static const char *find_lasting_fault(const struct dc_observed *o)
 {
     const struct dc_obs_writer *w = &o->writer;
@@ -85,7 +88,10 @@ static bool is_attach_failing(const struct dc_observed *o)
     return plan_set(o->attachment.error) && !o->attachment.deleting && !o->attachment.attached;
 }
 
-/* Only a volume that no writer has had yet is given up. */
+/*
+ * Whether attaching or starting has timed out. This applies only to a volume that has not been
+ * written yet.
+ */
 static bool is_start_overdue(const struct dc_observed *o, struct dc_action *a)
 {
     if (o->hidden.generation > 1 || !can_read_source_again(o) || !can_replace(o))
@@ -99,7 +105,10 @@ bool plan_replace_failing(const struct dc_observed *o, struct dc_action *a)
 {
     const char *fault = find_lasting_fault(o);
 
-    /* The reason may have passed while the writer was being stopped. */
+    /*
+     * Keep discarding an abandoned attempt, even if the cause went away while the writer was
+     * being stopped.
+     */
     if (o->writer.given_up) {
         plan_report(a, DC_PHASE_Pending, DC_EVENT_NONE, "StartingOver",
                     "starting over with another volume");
@@ -127,12 +136,14 @@ bool plan_replace_unstarted(const struct dc_observed *o, struct dc_action *a)
 bool plan_retry_stuck(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_worker *w = &o->worker;
-    /* Cleaning up removes the symptom, so an attempt that was given up still counts as stuck. */
+    /*
+     * Cleaning up removes the symptom, so an attempt that was given up still counts as stuck.
+     */
     const bool is_stuck = o->writer.given_up || is_attach_failing(o) ||
                           (o->driver_wait.failures > 0 && !o->driver_wait.slow) ||
                           (w->state == DC_WORKER_WAITS && plan_set(w->reason) && !w->started);
 
-    /* The request may be hours old, so it must not cost what a writer has stored. */
+    /* The retry request may be hours old, so it must not discard data that has been written. */
     if (!is_stuck || plan_same(o->claim.retry, o->hidden.retry) || o->hidden.generation > 1)
         return false;
     plan_report(a, DC_PHASE_Pending, DC_EVENT_NORMAL, "StartingOver",

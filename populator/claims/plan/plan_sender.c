@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_sender.c - where pods fill: there is none for an upload that nobody sends.
+ * plan/plan_sender.c - in worker mode, avoids running a pod for an upload that has not started.
  *
- *     an agent waits -> somebody sends -> RECORD -> a pod fills -> END_EXPORT: the sender goes on there
- *                                                -> nobody sends -> RECORD -> an agent waits, and the pod goes
+ * An agent waits for the client. When the client connects, a new generation starts a worker
+ * pod, and the agent's job is stopped so that the client moves to the pod. If the upload goes
+ * idle, an agent waits again and the pod is deleted.
  *
- * Any agent will do, as it has no volume: the node is on the hidden claim before it hears of the fill. Where there is none, the
- * pod waits itself, and has the volume made for that.
+ * Any agent can wait, because it needs no volume. Its node is recorded on the temporary PVC
+ * first. If there is no agent, the volume is provisioned and the pod itself waits.
  */
 #include "plan/steps.h"
 
-/* For as long as it takes. */
+/* Waiting for an upload has no timeout. */
 bool plan_awaits_upload(const struct dc_observed *o, struct dc_action *a)
 {
     const char *name = o->claim.source_name;
@@ -27,7 +28,10 @@ bool plan_awaits_upload(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
-/* node: of the agent that waits; "": a pod does. */
+/*
+ * Records a new generation in which the agent on `node` waits for the upload. With "", a worker
+ * pod waits.
+ */
 static bool wait_on(const struct dc_observed *o, const char *node, struct dc_action *a)
 {
     a->from = node;
@@ -68,10 +72,11 @@ static bool start_waiting(const struct dc_observed *o, struct dc_action *a)
 static bool create_pod(const struct dc_observed *o, struct dc_action *a)
 {
     a->sends = true;
-    return wait_on(o, o->export.node, a); /* until the pod takes over */
+    /* The agent holds the client until the pod takes over. */
+    return wait_on(o, o->export.node, a);
 }
 
-/* Also when the agent was restarted. */
+/* Starts a new generation after the waiting agent's job has ended, for example in a restart. */
 static bool wait_again(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_fill *f = &o->fill;
@@ -94,7 +99,7 @@ bool plan_await_sender(const struct dc_observed *o, struct dc_action *a)
     if (!plan_same(o->claim.source_kind, "Upload") || o->hidden.sends)
         return false;
     if (!plan_set(o->export.node)) {
-        /* A pod that is there may be at it, or was. */
+        /* Do not switch to an agent if a worker pod may already have received data. */
         if (o->worker.state != DC_WORKER_NONE || o->fill.state != DC_FILL_UNKNOWN ||
             !plan_set(any)) {
             if (!o->hidden.deferred)

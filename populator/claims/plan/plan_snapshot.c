@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/plan_snapshot.c - the snapshot in the hidden namespace that a Clone goes through. */
+/* plan/plan_snapshot.c - creates a Clone's temporary snapshot, and waits for it. */
 #include "plan/steps.h"
 
-/* Should nobody tell that another claim's snapshot is ready, or was given up. */
+/* The polling interval while another PVC's snapshot is in progress. */
 #define BUSY_MS 2000u
 
 bool plan_share_snapshot(const struct dc_observed *o, struct dc_action *a)
@@ -14,7 +14,7 @@ bool plan_share_snapshot(const struct dc_observed *o, struct dc_action *a)
                     ? "copying %s %s through a snapshot (copy: %s): waiting for the snapshot"
                     : "cloning %s %s with the CSI driver (csi: %s): waiting for its snapshot",
                 plan_origin_kind(o), o->origin.name, a->why);
-    /* It serves all who wait, or else the next one does. */
+    /* Wait for the other PVC's snapshot. This PVC shares either that one or the next. */
     if (h->busy && !h->complete) {
         a->wait_ms = BUSY_MS;
         return plan_do(a, DC_ACT_REST);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/plan_trial_attachment.c - attaches a volume to any node, only to see that it is usable. */
+/*
+ * plan/plan_trial_attachment.c - attaches a volume to any node, only to see that it is usable.
+ */
 #include "plan/steps.h"
 
 static bool choose_node(const struct dc_observed *o, struct dc_action *a)

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/plan_validate.c - no hidden claim yet: everything that can be refused is refused here, before a
- * volume is made and before a byte is written, and everything that is waited for is told.
+ * plan/plan_validate.c - validates a PVC and its source, and creates the temporary PVC. Errors
+ * are reported here, before any storage is provisioned.
  */
 #include "base/num.h"
 #include "base/volume/claim_size.h"
 #include "plan/steps.h"
 
-/* Looks at a registry that does not answer, before a node is to pull from it all the same. */
+/* After this many failed probes of a registry, the node tries to pull the image anyway. */
 #define UNSEEN_TRIES 2
 #define HOUR_MS      3600000u
 
-/* What no change around the claim can mend: no finalizer for these. */
+/* Rejects a PVC whose immutable spec is invalid. Such a PVC gets no finalizer. */
 static bool wrong_claim(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_claim *u = &o->claim;
@@ -64,7 +64,10 @@ static bool wrong_source(const struct dc_observed *o, struct dc_action *a)
     return false;
 }
 
-/* The node for whose sake the hidden claim is made ("": any), and from where to look at the source. */
+/*
+ * Sets `a->node` to the node for probing and provisioning. Returns true if the PVC has to wait
+ * for one.
+ */
 static bool no_node(const struct dc_observed *o, struct dc_action *a)
 {
     const char *selected = o->claim.selected_node;
@@ -103,7 +106,7 @@ static bool no_node(const struct dc_observed *o, struct dc_action *a)
     return false;
 }
 
-/* A worker's node need not have an agent. */
+/* In worker mode the PVC's node may have no agent, so any agent probes. */
 static bool start_probe(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->class.direct)
@@ -124,8 +127,8 @@ static bool begin_probe(const struct dc_observed *o, struct dc_action *a)
 }
 
 /*
- * A container runtime may have a login, a mirror or the image itself where an agent has none. What is wrong
- * with the image is wrong there, too.
+ * Whether the node should pull an image that the agent could not probe. The container runtime
+ * may have credentials, a mirror or a local copy, but those do not help with an invalid image.
  */
 static bool can_pull_unseen(const struct dc_observed *o)
 {
@@ -167,7 +170,7 @@ static bool probe_source(const struct dc_observed *o, struct dc_action *a)
 {
     if (o->source.single_request)
         return false;
-    /* Without any agent the worker looks, before it writes. */
+    /* Without any agent, the worker pod validates the source before it writes. */
     if (!o->class.direct && !plan_set(o->agents.any_node))
         return false;
     switch (o->probe.state) {
@@ -187,7 +190,10 @@ static bool too_small(const struct dc_observed *o, struct dc_action *a)
     uint64_t needed = o->claim.block
                           ? dc_claim_needed_bytes(image, true)
                           : dc_claim_needed_for_files(image, o->probe.files + o->probe.folders);
-    /* A device needs no rounding, and not every file system takes as much as ext4. */
+    /*
+     * Reject only what certainly cannot fit. A device needs no rounding, and some file systems
+     * have less overhead than ext4.
+     */
     uint64_t least = o->claim.block ? image : dc_claim_least_bytes(image, false);
     char has[DC_SIZE_TEXT], holds[DC_SIZE_TEXT], wants[DC_SIZE_TEXT];
 
@@ -205,7 +211,7 @@ static bool too_small(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
-/* An encrypted device is smaller than its volume, so what just fits the claim needs more. */
+/* Requests extra space if the encryption header would leave too little for the content. */
 static void add_header(const struct dc_observed *o, struct dc_action *a)
 {
     const uint64_t content = o->origin.clone ? o->origin.bytes : o->probe.virtual_bytes;
@@ -215,7 +221,7 @@ static void add_header(const struct dc_observed *o, struct dc_action *a)
         a->bytes = DC_MAX(a->bytes, o->claim.request_bytes) + o->class.header_bytes;
 }
 
-/* Make the hidden claim; not at once when earlier ones were lost. */
+/* Creates the temporary PVC, with a back-off if earlier attempts have failed. */
 static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a)
 {
     a->route = plan_choose_route(o, a->strategy);
@@ -258,8 +264,8 @@ static bool create_hidden_claim(const struct dc_observed *o, struct dc_action *a
 }
 
 /*
- * The cluster writes the provisioner's name on the claim as soon as a volume may be made. A write of ours
- * at that moment would make its own fail: a Warning on the claim, and the next try only seconds later.
+ * Adds our finalizer after Kubernetes has set the provisioner annotation. A conflict with that
+ * update would cause a Warning event and a delay of several seconds.
  */
 static bool add_finalizer(const struct dc_observed *o, struct dc_action *a)
 {
@@ -274,7 +280,10 @@ static bool add_finalizer(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_REST);
 }
 
-/* However long the claim has waited, the source has just said that it may be read, and what it is. */
+/*
+ * Uses the cache, but only after a recent probe has confirmed the source's version and the
+ * user's access.
+ */
 static bool use_cache(const struct dc_observed *o, struct dc_action *a)
 {
     struct dc_action probe = *a;
@@ -312,7 +321,7 @@ static bool use_backup(const struct dc_observed *o, struct dc_action *a)
         plan_add_error(a, "", PLAN_TOO_SMALL);
         return plan_do(a, DC_ACT_REST);
     }
-    (void)create_hidden_claim(o, a); /* it always decides */
+    (void)create_hidden_claim(o, a);
     if (a->kind != DC_ACT_CREATE_HIDDEN_CLAIM)
         return true;
     if (plan_set(name))
@@ -348,9 +357,9 @@ bool plan_validate(const struct dc_observed *o, struct dc_action *a)
 }
 
 /*
- * A claim that names its source in dataSource gets an empty volume: the API server drops the field
- * and says nothing. So it does with a dataSourceRef that has a namespace, where that is not enabled.
- * What kubectl noted of the manifest is all there is to see of it.
+ * Warns about a PVC that gets an empty volume because the API server silently dropped its
+ * source. That happens to custom kinds in dataSource, and to a dataSourceRef with a namespace
+ * unless that feature is enabled. Only kubectl's last-applied annotation reveals it.
  */
 bool plan_misnamed(const struct dc_observed *o, struct dc_action *a)
 {
@@ -370,11 +379,9 @@ bool plan_misnamed(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, plan_set(o->claim.volume_name) ? DC_ACT_FORGET : DC_ACT_REST);
 }
 
-/* --- An Import alone --- */
+/* --- Probing an Import without a PVC --- */
 
-/* An Import whose status does not say yet what its source is; no claim need name it. */
-
-/* Not even its secrets are read before the next try is due. */
+/* Backs off after a failed probe, before the Secrets are read again. */
 static bool must_wait_for_source(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_probe *p = &o->probe;

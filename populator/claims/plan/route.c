@@ -45,7 +45,10 @@ static bool refuse_class(const struct dc_observed *o, struct dc_action *a)
     return false;
 }
 
-/* A Clone may need no writer of ours, so plan_copy.c checks for one later. */
+/*
+ * Reports that neither an agent nor a worker pod can write. Clones may need neither, so
+ * plan_copy.c checks them later.
+ */
 static bool lacks_writer(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_class *c = &o->class;
@@ -109,8 +112,9 @@ static enum dc_writer choose_writer(const struct dc_observed *o, enum dc_strateg
 }
 
 /*
- * An upload holds no storage while an agent waits for its first bytes. With WaitForFirstConsumer
- * the volume is provisioned first, because the chosen node may have no room for it.
+ * An upload holds no storage while an agent waits for its first bytes. With
+ * WaitForFirstConsumer the volume is provisioned first, because the chosen node may have no
+ * room for it.
  */
 static bool can_defer_volume(const struct dc_observed *o)
 {

@@ -14,15 +14,15 @@
 
 /* Where the volume comes from. Each value has its module, supply_NAME.c. */
 enum dc_supply {
-    /* The provisioner creates it for the temporary PVC. */
+    /* The PV is provisioned for the temporary PVC. */
     DC_SUPPLY_PROVISIONED,
-    /* It is provisioned when the first bytes of an upload arrive. */
+    /* The PV is provisioned when the first bytes of an upload arrive. */
     DC_SUPPLY_DEFERRED,
-    /* It is provisioned for a proxy PVC with another namespace or name, and then moved. */
+    /* The PV is provisioned for a proxy PVC with another namespace or name, and then moved. */
     DC_SUPPLY_PROXY,
-    /* An administrator has created it and labelled it as fillable. */
+    /* An administrator has created the PV, and labelled it as fillable. */
     DC_SUPPLY_STATIC,
-    /* The cache has populated it in advance. */
+    /* The cache has populated the PV in advance. */
     DC_SUPPLY_SPARE,
 };
 

@@ -1,23 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/shared_worker.c - when a worker pod that several claims share is kept, replaced or deleted. */
+/* plan/shared_worker.c - decides when a shared worker pod is created, kept or deleted. */
 #include "plan/shared_worker.h"
 
 #include <string.h>
 
 #include "base/num.h"
 
-/* Volumes of claims that are created together come one after the other: most provisioners make a few a second. */
+/*
+ * How long to wait for the next PVC, and for all of them. Most provisioners create only a few
+ * volumes per second.
+ */
 #define PAUSE_MS  1000u
 #define GATHER_MS 4000u
-/* A fill that is later than the others by so much has a pod of its own. */
+/* A fill that lags this far behind the others gets its own pod. */
 #define LATE_MS 4000u
-/* No claim waits longer for others, however many end one after the other: they would need a pod each. */
+/*
+ * The longest that a finished PVC waits for the others, even if they keep finishing one by one.
+ */
 #define KEEP_MS 20000u
-/* So long after the last one has ended it may be slow sources that keep others from their turn. */
+/*
+ * A fill without progress for this long may be queued behind slow sources, and gets its own
+ * pod.
+ */
 #define TURN_MS 10000u
-/* What kubelet cannot do at once often passes: it tries again after 0.5, 1 and 2 s. */
+/* Mount errors are often temporary, and kubelet retries after 0.5, 1 and 2 seconds. */
 #define MOUNT_MS 5000u
-/* Where nothing is reported: clouds attach a volume in 5 to 20 s, and a node may pull the image first. */
+/*
+ * The start timeout if no error is reported. Clouds attach a volume in 5 to 20 seconds, and the
+ * node may have to pull the image.
+ */
 #define START_MS 60000u
 
 static uint64_t left_ms(uint64_t now_ms, uint64_t since_ms, uint64_t wait_ms)
@@ -51,12 +62,15 @@ uint64_t dc_shared_worker_turn_ms(uint64_t now_ms, uint64_t since_ms)
 
 uint64_t dc_shared_worker_start_ms(uint64_t now_ms, uint64_t since_ms, const char *reason)
 {
-    /* One volume may be what no node can mount, or all together may be more than a node can attach. */
+    /*
+     * One of the volumes may be unreachable, or together they may exceed a node's attach limit.
+     */
     if (strcmp(reason, "WorkerUnschedulable") == 0)
         return 0;
     if (strcmp(reason, "WorkerNotStarted") == 0)
         return left_ms(now_ms, since_ms, MOUNT_MS);
+    /* Keep waiting, since separate pods could not pull the image either. */
     if (strcmp(reason, "WorkerImageNotPulled") == 0)
-        return START_MS; /* as it would be with any other pod */
+        return START_MS;
     return left_ms(now_ms, since_ms, START_MS);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/steps.h - the steps of the plan. A step returns true when it has decided *a, and false to
- * leave the decision to the next one.
+ * plan/steps.h - the steps of the plan. A step returns true when it has decided *a, and false
+ * to leave the decision to the next one.
  */
 #pragma once
 #include <string.h>
@@ -20,7 +20,7 @@ static inline bool plan_set(const char *s)
 
 typedef bool plan_step(const struct dc_observed *o, struct dc_action *a);
 
-/* --- The phases, in the order in which plan.c asks them --- */
+/* --- The main steps, in the order in which plan.c runs them --- */
 
 plan_step plan_returned;   /* A foreign volume was given back, and is still reserved. */
 plan_step plan_ending;     /* The PVC is being deleted, or is gone. */
@@ -52,9 +52,12 @@ plan_step plan_acquire_provisioned, plan_acquire_deferred, plan_acquire_static;
 plan_step plan_await_marked_volume;
 /* Creates the proxy PVC and waits for its volume, if one is needed. */
 plan_step plan_await_proxy;
-/* Holds a deleted temporary PVC briefly, so that a volume under way is discarded with it. */
+/*
+ * Keeps a terminating temporary PVC briefly, so that a PV that is still being provisioned is
+ * discarded with it.
+ */
 plan_step plan_await_late_volume;
-/* The same for the PVC that is copied from, which has no finalizer and so is deleted later. */
+/* Delays deleting the copy source, which has no finalizer, while its PV may still arrive. */
 plan_step plan_await_late_scratch_volume;
 
 /* --- Writers: these always decide --- */
@@ -68,9 +71,15 @@ plan_step plan_awaits_upload;
 
 /* --- Shared steps --- */
 
-/* Holds back the planned action until the agents have told the volume's history. */
+/*
+ * Holds back the planned action until the agents have reported whether the PV was ever handed
+ * over.
+ */
 void plan_await_history(const struct dc_observed *o, struct dc_action *a);
-/* Takes one more step until nothing of ours writes the volume or holds it. */
+/*
+ * Takes the next step to stop the writer and detach the volume. Returns false when that is
+ * done.
+ */
 plan_step plan_stop_writer;
 /* Reports on a running fill. Returns false if it only waits for an upload. */
 bool plan_report_progress(const struct dc_observed *o, const char *node, struct dc_action *a);
@@ -96,36 +105,57 @@ plan_step plan_await_slot;
 plan_step plan_await_sender;
 
 /*
- * One more action towards a world without the hidden claim, its fill and its volume (the volume only where it is still the hidden claim's
- * and was provisioned). False: nothing is left to discard. Keeps a->report unless it must wait.
+ * Takes the next step to remove the fill, the temporary PVC and its PV. Returns false when
+ * nothing is left. Changes the report only to explain a wait.
  */
 bool plan_discard(const struct dc_observed *o, struct dc_action *a);
 
-/* The same for a reason that is no failure, so that the next hidden claim need not wait. */
+/* Like plan_discard(), but does not count as a failure, so the next attempt has no back-off. */
 bool plan_start_over(const struct dc_observed *o, struct dc_action *a);
 
-/* Have the agent on the hidden claim's node let go of the volume, and of who sends. False: there is no such node any more. */
+/*
+ * Has the agent cancel the fill and release the volume. Returns false if the agent is gone or
+ * has been abandoned.
+ */
 bool plan_cancel_fill(const struct dc_observed *o, struct dc_action *a);
 
-/* The volume has to be attached first: do it, or wait. False: it is, or need not be. */
+/*
+ * Attaches the volume, or waits for that. Returns false once it is attached, or if it needs no
+ * attachment.
+ */
 bool plan_attach(const struct dc_observed *o, struct dc_action *a);
-/* The same on any node, only to see that it works. */
+/* Attaches the volume to any suitable node, only to test that it is usable. */
 plan_step plan_attach_anywhere;
-/* For a ReadOnlyMany PVC: before there is a volume, and after it is populated. */
+/*
+ * These check that the driver supports ReadOnlyMany: from its traits before provisioning, and
+ * by attaching the populated PV.
+ */
 plan_step plan_refuse_access_mode, plan_test_access_mode;
-/* Our VolumeAttachment is there: delete it, or wait. False: it is gone. Keeps a->report mostly. */
+/*
+ * Deletes our VolumeAttachment, or waits for that. Returns false once it is gone. Changes the
+ * report only on errors.
+ */
 bool plan_detach(const struct dc_observed *o, struct dc_action *a);
 
 /* Whether our attachment stays through the rebind, for the PVC's pod. */
 bool plan_keeps_attachment(const struct dc_observed *o);
-/* The worker pod is there: delete it, or wait. False: it is gone. Keeps a->report mostly. */
+/*
+ * Deletes the worker pod, or waits for that. Returns false once it is gone. Changes the report
+ * only if the pod is stuck.
+ */
 bool plan_drop_worker(const struct dc_observed *o, struct dc_action *a);
 
-/* The claim is not to wait for a consumer, and no node can be named for it yet. False: agents.new_node can. */
+/*
+ * Waits until Decant can choose a node for a PVC without a consumer. Returns false once
+ * `agents.new_node` can be used.
+ */
 bool plan_await_new_node(const struct dc_observed *o, struct dc_action *a);
-/* A report that no node suits gets the hint that the CDI object may be why. */
+/*
+ * If the report is about a missing node or agent, adds a hint that the CDI object restricts the
+ * nodes.
+ */
 void plan_add_placement(const struct dc_observed *o, struct dc_action *a);
-/* The node that the claim's volume is for cannot reach what a Clone names. */
+/* Whether the new volume will be on a node that cannot reach the Clone's source. */
 static inline bool plan_is_elsewhere(const struct dc_observed *o)
 {
     if (!o->class.wait_for_consumer)
@@ -133,7 +163,7 @@ static inline bool plan_is_elsewhere(const struct dc_observed *o)
     return plan_set(o->claim.selected_node) ? !o->origin.on_selected : o->agents.new_elsewhere;
 }
 
-/* The source is another one than the hidden claim was made for. */
+/* Whether the source has been edited or recreated since the temporary PVC was created. */
 static inline bool plan_is_source_other(const struct dc_observed *o)
 {
     const struct dc_obs_source *s = &o->source;
@@ -142,97 +172,121 @@ static inline bool plan_is_source_other(const struct dc_observed *o)
                          s->generation != o->hidden.source_generation);
 }
 
-/* Of a Clone. False: a->node is the node for its volume, where the class needs one. */
+/*
+ * Waits for a Clone's node if the StorageClass uses WaitForFirstConsumer. Returns false once
+ * `a->node` is set, or if no node is needed.
+ */
 bool plan_await_consumer(const struct dc_observed *o, struct dc_action *a);
 
-/* A source with a cache before there is a hidden claim. False: make that, as *a says. */
+/*
+ * Prepares to use the cache. Returns false when the temporary PVC can be created as `*a`
+ * describes.
+ */
 bool plan_cache(const struct dc_observed *o, struct dc_action *a);
-/* It is made: say from where the data comes. */
+/* Reports whether a new temporary PVC gets its data from the cache or from the source. */
 void plan_report_cache(const struct dc_observed *o, struct dc_action *a);
 
-/* A Clone before there is a hidden claim: all that is in the way. False: make the hidden claim, as a->strategy says. */
+/* Prepares a Clone. Returns false when the temporary PVC can be created with `a->strategy`. */
 bool plan_clone(const struct dc_observed *o, struct dc_action *a);
-/* The part of it about a copy. */
+/* Prepares the source of a copy. Returns false when it can be read. */
 bool plan_copy(const struct dc_observed *o, struct dc_action *a);
-/* The source's volume under a second name, for the driver to clone. False: it is ready. */
+/* Creates an alias PV of the source for the driver to clone. Returns false once it is bound. */
 bool plan_second_volume(const struct dc_observed *o, struct dc_action *a);
-/* The snapshot in the hidden namespace: make it, or wait for it. False: it is ready. */
+/* Creates the temporary snapshot, or waits for it. Returns false once it is ready. */
 bool plan_share_snapshot(const struct dc_observed *o, struct dc_action *a);
 
-/* Why the driver is not asked to clone any more; NULL: it is. */
+/* Returns which earlier refusal of the driver rules out a CSI clone, or NULL. */
 const char *plan_refusal(const struct dc_observed *o);
-/* The volume has to be restored at the snapshot's size, which is not enough. */
+/* Whether the volume must be restored at the snapshot's size and then expanded. */
 static inline bool plan_must_expand(const struct dc_observed *o)
 {
     return o->origin.refused == DC_REFUSED_SIZE && o->claim.request_bytes > o->origin.bytes;
 }
 /*
- * The driver has not made our snapshot, the hidden claim's volume, or the temporary volume: go on in another way, or say that there
- * is none. False: wait on.
+ * These handle a driver that fails to create the snapshot, the clone or the scratch volume.
+ * They choose a fallback or report that there is none, or return false to keep waiting.
  */
 bool plan_snapshot_refused(const struct dc_observed *o, struct dc_action *a);
 bool plan_restore_refused(const struct dc_observed *o, struct dc_action *a);
 bool plan_copy_source_refused(const struct dc_observed *o, struct dc_action *a);
-/* The hidden claim is Bound to a volume of its snapshot's size: have that expanded. False: it is large enough. */
+/*
+ * Expands a volume that was restored at the snapshot's size. Returns false if no expansion is
+ * pending.
+ */
 bool plan_expand(const struct dc_observed *o, struct dc_action *a);
 
-/* For people: of what kind the source is. */
+/* Returns the kind of the Clone's source, for messages. */
 static inline const char *plan_origin_kind(const struct dc_observed *o)
 {
     return o->origin.snapshot ? "VolumeSnapshot" : "PersistentVolumeClaim";
 }
-/* The owner of a Clone's source does not let the claim have it: told, and waited for. */
+/* Reports and waits if the PVC has no permission to clone its source. */
 bool plan_not_granted(const struct dc_observed *o, enum dc_phase phase, struct dc_action *a);
-/* The hidden claim that is read in a copy is there: delete it, or wait. False: it is gone. */
+/* Deletes the PVC that a copy reads from, or waits for that. Returns false once it is gone. */
 bool plan_drop_copy_source(const struct dc_observed *o, struct dc_action *a);
-/* Our snapshot is there, and only for the claim: delete it, or wait. False: it is gone, or others' too. */
+/*
+ * Deletes the temporary snapshot, or waits for that. Returns false if it is gone, or if other
+ * PVCs need it.
+ */
 bool plan_drop_snapshot(const struct dc_observed *o, struct dc_action *a);
 /*
- * What was made of a source that the claim may not have, or that is gone: take down a bit more of it, and rest
- * when nothing is left but what others need. True always. Keeps a->report.
+ * Deletes the copy source and then the snapshot, unless other PVCs need it, and then rests.
+ * Always returns true, and keeps the report.
  */
 bool plan_let_go(const struct dc_observed *o, struct dc_action *a);
-/* A copy is under way and what it reads is gone, another one, or in use: end it. False: it is not. */
+/* Discards a running copy if its source is gone, replaced or in use. */
 bool plan_copy_spoilt(const struct dc_observed *o, struct dc_action *a);
-/* The volume and what is copied to it cannot be reached from one node: read it from another. */
+/* Plans a copy between two nodes if no single node can reach both volumes. */
 bool plan_remote_copy(const struct dc_observed *o, struct dc_action *a);
-/* ... and there is no agent to read from. False: there is, or none is needed. */
+/*
+ * Waits for the agent that serves the source, or replaces it. Returns false if it is ready or
+ * not needed.
+ */
 bool plan_no_exporter(const struct dc_observed *o, struct dc_action *a);
-/* What is copied may be exported on another node: end that, or wait. False: it is not. Keeps a->report mostly. */
+/*
+ * Stops the second agent's job (see struct dc_obs_export), or waits for that. Returns false
+ * once it has ended. Changes the report only on errors.
+ */
 bool plan_end_export(const struct dc_observed *o, struct dc_action *a);
-/* Secrets that are not at hand: read them, or tell and wait. False: they are. */
+/*
+ * Reads the Secrets, or reports missing ones and waits. Returns false once all are available.
+ */
 bool plan_secrets(const struct dc_observed *o, enum dc_phase phase, struct dc_action *a);
 
 /*
- * For people who wait for an agent that is not ready. An agent that is updated is away for a moment:
- * only where Kubernetes has lost the node as well may the machine be gone for good.
+ * Returns advice about an agent that is not ready. That is normal during an update, so deleting
+ * the Node is suggested only if the node is down too.
  */
 const char *plan_agent_advice(bool node_down);
 
 bool plan_do(struct dc_action *a, enum dc_action_kind kind);
-/* True, resting, while wait_ms have not yet passed since since_ms. */
+/*
+ * Returns true, and sets the time to plan again, until `wait_ms` have passed since `since_ms`.
+ */
 bool plan_must_wait(const struct dc_observed *o, uint64_t since_ms, uint64_t wait_ms,
                     struct dc_action *a);
 
-/* Plan again after so long at the latest. */
+/* Ensures that the plan runs again within `ms`. */
 void plan_wake_within(struct dc_action *a, uint64_t ms);
 void plan_report(struct dc_action *a, enum dc_phase phase, enum dc_event_type event,
                  const char *reason, const char *fmt, ...)
     __attribute__((format(printf, 5, 6)));
 
-/* After plan_report(): it tells of this error. */
+/* Attaches a structured error to the report. Call it after plan_report(). */
 void plan_add_error(struct dc_action *a, const char *error, struct dc_cause cause);
 #define PLAN_TOO_SMALL ((struct dc_cause){.remedy = DC_REMEDY_LARGER_VOLUME})
-/* Report a failure that does not pass, and what a person has to change. */
+/* Reports a permanent failure, with advice on how to fix it. */
 void plan_report_remedy(const struct dc_observed *o, const char *reason, const char *message,
                         struct dc_cause cause, struct dc_action *a);
 
-/* Put node, generation and a->from on the hidden claim. */
+/* Records the node, the generation and `a->from` on the temporary PVC. */
 bool plan_record(const char *node, int64_t generation, struct dc_action *a);
-/* Records the next generation on the same node. sends: an upload needs the volume. */
+/*
+ * Records the next generation on the same node. `sends` means that an upload needs the volume.
+ */
 bool plan_record_next(const struct dc_observed *o, bool sends, struct dc_action *a);
 
-/* End an attempt for good, written on the hidden claim. */
+/* Records a permanent failure on the temporary PVC. */
 #define plan_give_up(a, reason, ...)                                             \
     (plan_report((a), DC_PHASE_Failed, DC_EVENT_WARNING, (reason), __VA_ARGS__), \
      plan_do((a), DC_ACT_RECORD_FAILED))

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/supply_deferred.c - has the volume provisioned when the first bytes of an upload arrive. */
+/*
+ * plan/supply_deferred.c - has the volume provisioned when the first bytes of an upload arrive.
+ */
 #include "plan/steps.h"
 
-/* Somebody sends what the hidden claim is to be filled with. */
+/* Requests the volume, now that a client has started to upload. */
 static bool ask_volume(const struct dc_observed *o, struct dc_action *a)
 {
     if (!o->class.exists) {

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/supply_provisioned.c - waits for the provisioner, and starts over if no volume can come. */
+/*
+ * plan/supply_provisioned.c - waits for the provisioner, and starts over if no volume can come.
+ */
 #include "plan/steps.h"
 
-/* The provisioner took off the hidden claim the node that we had chosen: try the next one. */
+/* Tries another node, because the provisioner has rejected the one that we chose. */
 static bool next_node(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "NodeRejected",
@@ -14,14 +16,17 @@ static bool next_node(const struct dc_observed *o, struct dc_action *a)
     return more;
 }
 
-/* The provisioner or the scheduler wants another node than the one that the hidden claim was made for. */
+/*
+ * Handles a provisioner that rejects the temporary PVC's node, or a scheduler that selects
+ * another one.
+ */
 static bool other_node(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_hidden_claim *p = &o->hidden;
     const char *wanted = o->claim.selected_node;
 
     if (!plan_set(p->node) || !o->class.wait_for_consumer)
-        return false; /* Immediate binding: the provisioner may choose another one */
+        return false; /* With Immediate binding, the provisioner may use any node. */
     if (!plan_set(p->selected_node) && plan_same(wanted, p->node)) {
         plan_report(
             a, DC_PHASE_Provisioning, DC_EVENT_NORMAL, "NodeRejected",
@@ -47,7 +52,7 @@ static bool other_node(const struct dc_observed *o, struct dc_action *a)
     return plan_start_over(o, a);
 }
 
-/* Why the pending hidden claim cannot get the volume that it has asked for; NULL: it can. */
+/* Returns why the pending temporary PVC can no longer be cloned from its source, or NULL. */
 static const char *find_loss(const struct dc_observed *o)
 {
     if (o->hidden.snapshot_gone)
@@ -92,7 +97,7 @@ bool plan_acquire_provisioned(const struct dc_observed *o, struct dc_action *a)
     }
     const char *driver =
         plan_set(o->class.provisioner) ? o->class.provisioner : "the storage driver";
-    /* Not our text: with ABORTED such a driver says that it is still copying. */
+    /* Not our text: a driver with slow restores returns ABORTED while it is still copying. */
     if (plan_set(p->problem) && !(o->driver_wait.slow && strstr(p->problem, "code = Aborted")))
         plan_report(a, DC_PHASE_Provisioning, DC_EVENT_WARNING, "ProvisioningFailed",
                     "%s cannot provision a volume%s%s and retries automatically: %.400s",

@@ -2,8 +2,8 @@
 /*
  * plan/supply_proxy.c - has the volume provisioned for a proxy PVC, and cleans up that PVC.
  *
- * A PV that arrives after its PVC has gone is reclaimed at once, and with it a directory that other
- * PVs may share. So a deleted proxy is held for as long as its volume may still arrive.
+ * A PV that arrives after its PVC has gone is reclaimed at once, and with it a directory that
+ * other PVs may share. So a deleted proxy is held for as long as its volume may still arrive.
  */
 #include "plan/supply_proxy.h"
 
@@ -11,7 +11,10 @@
 
 /* How long a provisioner is given to show a volume that it may have begun to create. */
 #define LATE_VOLUME_MS 60000u
-/* The same limit where missing the volume could delete other PVCs' files. */
+/*
+ * The longer timeout for shared storage, where missing a late PV could delete other PVCs'
+ * files.
+ */
 #define LATE_SHARED_VOLUME_MS 600000u
 
 bool plan_await_proxy(const struct dc_observed *o, struct dc_action *a)
@@ -78,7 +81,10 @@ enum dc_proxy_step dc_plan_proxy(const struct dc_proxy_facts *f)
     if (f->volume == DC_PROXY_VOLUME_NEW && (f->may_share_storage || !f->is_unbindable) &&
         !f->volume_is_kept)
         return DC_PROXY_KEEP_VOLUME;
-    /* The finalizer goes first where it can, because a policy may forbid the deletion. */
+    /*
+     * Remove the finalizer first if possible, because an admission policy may forbid the
+     * deletion.
+     */
     if (f->has_finalizer && !may_get_volume(f))
         return DC_PROXY_DROP_FINALIZER;
     if (f->deleting)

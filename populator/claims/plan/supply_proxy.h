@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* plan/supply_proxy.h - the life of a proxy PVC after its creation. See observe/proxy_claim.h. */
+/*
+ * plan/supply_proxy.h - the life of a proxy PVC after its creation. See observe/proxy_claim.h.
+ */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>

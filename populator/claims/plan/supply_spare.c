@@ -6,7 +6,10 @@
  */
 #include "plan/steps.h"
 
-/* Only the volume says who has it: a rebind whose answer was lost may show on the spare's claim first. */
+/*
+ * Only the PV's claimRef shows who has the spare. If the response to a rebind is lost, the
+ * spare's PVC may change first.
+ */
 bool plan_take_spare(const struct dc_observed *o, struct dc_action *a)
 {
     if (o->hidden.route.supply != DC_SUPPLY_SPARE ||

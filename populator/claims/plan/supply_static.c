@@ -2,8 +2,8 @@
 /*
  * plan/supply_static.c - uses a PV that an administrator has labelled as fillable.
  *
- * A PV that was written is never made Available again, since another tenant could get it. The next
- * attempt for the same PVC reuses it, so that retries do not drain the pool.
+ * A PV that was written is never made Available again, since another tenant could get it. The
+ * next attempt for the same PVC reuses it, so that retries do not drain the pool.
  */
 #include "plan/steps.h"
 

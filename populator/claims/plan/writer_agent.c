@@ -1,35 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/writer_agent.c - a node agent attaches the volume and writes it.
+ * plan/writer_agent.c - plans a fill in direct mode, where a node agent writes the volume.
  *
- * The node and the generation are on the hidden claim before any agent hears of them, so that whoever comes
- * after a crash asks the same agent and never a second one. A fill stays on its node; another
- * try there has a higher generation, which ends the one before.
+ * The node and the generation are recorded on the temporary PVC before any agent is called, so
+ * a restarted controller always calls the same agent. A retry on that node has a higher
+ * generation, which stops the previous try.
  *
- * The volume is not attached for an upload that nobody sends:
- *
- *     fill without the volume -> somebody sends -> RECORD -> ATTACH -> fill with the volume -> nobody sends -> RECORD ->
- *     fill without the volume -> DETACH
- *
- * The generation rises each time, so that no request which is late finds the volume attached for another one. Where the volume can be
- * made at any time, there is none before the first time that somebody sends: supply_deferred.c.
+ * For an upload, the fill first waits without a volume. When a client connects, the volume is
+ * attached; when the upload goes idle, it is detached again. Each switch raises the generation,
+ * so that a late request cannot use the wrong attachment. supply_deferred.c also postpones
+ * provisioning until the first client connects.
  */
 #include "plan/steps.h"
 
 /* --- Falling back to a worker pod --- */
 
 /*
- * A fill that was to be direct, and becomes one of a worker pod.
- *
- * Agents call drivers that nobody listed where those are known to allow it. Where it does not work out, a pod
- * fills, for which kubelet brings the volume. The hidden claim of the one cannot become that of the other: it goes, as
- * after any failure, and the next one is made for a pod. So nothing of the agent's is left anywhere when the
- * pod comes.
+ * If direct mode fails for a driver that no administrator has listed, a worker pod takes over.
+ * The temporary PVC is discarded and a new one is created, so none of the agent's state remains
+ * when the pod starts.
  */
 
-/* A driver's plugin that is updated is away for a moment. */
+/* Allow a few tries, because a node plugin is briefly unavailable during an update. */
 #define TRIES 3u
-/* A device can appear long after it is reported as attached. With the back-off, this is a minute. */
+/*
+ * A device can appear long after it is reported as attached. With the back-off, this is a
+ * minute.
+ */
 #define ATTACHED_TRIES 8u
 
 static bool can_fall_back(const struct dc_observed *o)
@@ -43,14 +40,20 @@ static bool start_over_by_pod(const struct dc_observed *o, struct dc_action *a)
     return plan_start_over(o, a);
 }
 
-/* A driver that has refused an agent for long enough is not called for other claims either. */
+/*
+ * Whether to give up on a driver that rejects the agent. That happens at once if another PVC
+ * has already given up on it.
+ */
 static bool is_refused(const struct dc_observed *o)
 {
     return o->fill.state == DC_FILL_FAILED && plan_set(o->fill.refused_by) &&
            (!o->class.direct || o->idle + 1 >= (o->attachment.needed ? ATTACHED_TRIES : TRIES));
 }
 
-/* kubelet may read what we may not. */
+/*
+ * Whether to give up reading a PV's Secret. kubelet may have access where the controller does
+ * not.
+ */
 static bool is_secret_missing(const struct dc_observed *o)
 {
     const struct dc_obs_secrets *s = &o->secrets;
@@ -91,7 +94,7 @@ static bool fall_back_unreached(const struct dc_observed *o, struct dc_action *a
 
 /* --- Choosing the node, and starting --- */
 
-/* The driver's limit for a node, which the scheduler keeps to as well. */
+/* Waits while the node has reached the driver's attach limit. */
 static bool await_detach(const struct dc_observed *o, struct dc_action *a)
 {
     if (!plan_set(o->agents.full_node))
@@ -160,15 +163,18 @@ static void report_start(const struct dc_observed *o, struct dc_action *a)
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "Filling",
                     "copying PV %s to PV %s on node %s (copy: %s)", p->copied, p->volume_name,
                     p->node, p->why);
-    else if (p->deferred) /* what it waits for is said as soon as it does */
+    else if (p->deferred) /* No Event is needed, because WaitingForUpload follows shortly. */
         plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "Filling",
                     "asking the agent on node %s to wait for the upload", p->node);
-    else /* without a volume it only waits, and says so at once */
+    else /* A fill without a volume needs no Event, because WaitingForUpload follows shortly. */
         plan_report(a, DC_PHASE_Filling, a->later ? DC_EVENT_NONE : DC_EVENT_PASSING, "Filling",
                     "populating PV %s on node %s", p->volume_name, p->node);
 }
 
-/* The volume came when somebody sent, and the provisioner need not have heeded where. The sender is told where to go on. */
+/*
+ * Moves an upload to another node, because the provisioner did not create the PV on the
+ * requested one.
+ */
 static bool follow_volume(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "NodeChanged",
@@ -180,7 +186,7 @@ static bool follow_volume(const struct dc_observed *o, struct dc_action *a)
     return choose_node(o, a);
 }
 
-/* Before there is a volume nothing is lost with the node but the place to send to. */
+/* Starts over on another node. No data is lost, because the upload has no volume yet. */
 static bool replace_waiting(const struct dc_observed *o, struct dc_action *a)
 {
     plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "NodeGone",
@@ -227,7 +233,9 @@ static bool start_fill(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_START_FILL);
 }
 
-/* The volume is taken away from under the fill: end it before another node may have it. */
+/*
+ * Cancels the fill if its VolumeAttachment was deleted, before another node can get the volume.
+ */
 static bool cancel_detached(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_attachment *t = &o->attachment;
@@ -243,7 +251,10 @@ static bool cancel_detached(const struct dc_observed *o, struct dc_action *a)
     return plan_do(a, DC_ACT_CANCEL_FILL);
 }
 
-/* The volume comes when somebody sends. False: the fill has it. */
+/*
+ * Requests the volume when an upload starts, and detaches it while there is none. Returns false
+ * if the fill has the volume.
+ */
 static bool follow_upload(const struct dc_observed *o, struct dc_action *a)
 {
     if (o->fill.use == DC_USE_WANTS)

@@ -1,26 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * plan/writer_worker.c - the volume is filled by a pod of ours: kubelet attaches and mounts, the pod fills.
+ * plan/writer_worker.c - plans a fill in worker mode, where kubelet mounts the volume for a pod
+ * of ours.
  *
- * The pod is named after the claim, so there is never a second one; it is gone, not merely going, before
- * another is made, before the volume changes hands and before the hidden claim goes. Its container is started again in it,
- * with its journal; a pod that is lost takes the journal with it, and the next one goes on from the
- * copy on the hidden claim. 
+ * The pod is named after the PVC, so there cannot be two. It must be gone, not just
+ * terminating, before the next pod, the rebind or the deletion of the temporary PVC. A
+ * restarted container keeps its journal. A new pod resumes from the checkpoint on the temporary
+ * PVC.
  *
- * Where the source of a copy cannot be reached from the volume's node, there are two pods, of which one exports
- * what the other writes. They are made, lost and deleted as one.
+ * If the source of a copy is on another node, a second pod serves it. The two pods are created
+ * and deleted together.
  */
 #include "plan/steps.h"
 
-/* The first calls may come before it listens, which is a matter of fractions of a second. */
+/*
+ * A new pod needs a moment to start listening, so the first calls are retried quickly and
+ * without a warning.
+ */
 #define SILENT_MAX 15
 #define SILENT_MS  100u
 /* With the back-off, this many failed calls take about four minutes. */
 #define UNREACHABLE_MAX (SILENT_MAX + 10)
-/* Each checkpoint is a write of the temporary PVC. */
+/* The minimum interval between checkpoints, each of which updates the temporary PVC. */
 #define CHECKPOINT_MS 10000u
 
-/* The try is over with the pod that was there. */
+/* Records a new generation after the worker pod has ended. */
 static bool record_next(const struct dc_observed *o, struct dc_action *a)
 {
     a->writer_stopped = o->writer.exited;
@@ -47,12 +51,12 @@ static bool count_deleted(const struct dc_observed *o, struct dc_action *a)
     return record_next(o, a);
 }
 
-/* It goes or has ended before the fill has. */
+/* Handles a worker pod that is terminating or has ended before its fill. */
 static bool handle_lost(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_worker *w = &o->worker;
     bool ended = w->state == DC_WORKER_ENDED;
-    /* Else it was deleted before it ran. */
+    /* A pod that was deleted before it ran does not count as a failed try. */
     bool was_at_it = w->started || (ended && !w->deleting);
 
     if (w->current && w->generation >= o->hidden.generation && was_at_it) {
@@ -63,7 +67,7 @@ static bool handle_lost(const struct dc_observed *o, struct dc_action *a)
     plan_report(a, DC_PHASE_Filling, DC_EVENT_NONE, "WaitingForWorker",
                 "waiting for the previous worker pod of PV %s to terminate",
                 o->hidden.volume_name);
-    /* Without a node, the record says that no writer is left. */
+    /* Record an empty node name, which means that the writer has stopped. */
     if (o->writer.exited && plan_set(o->writer.node))
         return plan_do(a, DC_ACT_RECORD_WRITER);
     return plan_drop_worker(o, a);
@@ -136,7 +140,7 @@ static bool replace_unreachable(const struct dc_observed *o, struct dc_action *a
     return plan_drop_worker(o, a);
 }
 
-/* It runs, and does not fill yet, or it is not known whether it does. */
+/* Sends StartFill to a running pod whose fill has not started, or has an unknown state. */
 static bool start_fill(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_fill *f = &o->fill;
@@ -189,7 +193,7 @@ static bool run_worker(const struct dc_observed *o, struct dc_action *a)
         return plan_do(a, DC_ACT_RECORD_WRITER);
     }
     if (w->state == DC_WORKER_NONE) {
-        /* Nobody has seen it end: taken away by force. */
+        /* The pod vanished without being seen to end, so it was force-deleted. */
         if (fill != DC_FILL_UNKNOWN && fill != DC_FILL_FAILED)
             return count_deleted(o, a);
         if (fill == DC_FILL_FAILED)
@@ -222,7 +226,10 @@ static bool restart_to_replay_journal(const struct dc_observed *o, struct dc_act
     return plan_start_over(o, a);
 }
 
-/* A pod takes with it what it knows of its fill, and a drain may take the controller at the same time. */
+/*
+ * Checkpoints are saved on the temporary PVC, because a drain can evict the worker pod and the
+ * controller together.
+ */
 static bool checkpoint_due(const struct dc_observed *o, struct dc_action *a)
 {
     return o->worker.unsaved && !plan_must_wait(o, o->worker.saved_ms, CHECKPOINT_MS, a);
