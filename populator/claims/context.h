@@ -19,6 +19,7 @@
 #include "claims/controller.h"
 #include "claims/metrics.h"
 #include "observe/observation.h"
+#include "plan/history.h"
 #include "runtime/containers/key_list.h"
 
 /* The probes that are running, and those that are queued. */
@@ -39,9 +40,7 @@ struct dc_witnesses {
 
     /* Whether the fields below are up to date. */
     bool is_counted;
-    /* The highest numbers that the reachable agents, all but one, and all have answered for. */
-    uint64_t answered_by_reachable, answered_by_enough, answered_by_all;
-    bool has_logs;
+    struct dc_agent_answers answers;
     char slowest_node[DC_LABEL_SIZE];
 };
 

@@ -52,57 +52,39 @@ static char *format_key(struct dc_view *view, const struct dc_observation *s,
     return ret;
 }
 
-static enum dc_history interpret_handover(const struct dc_observation *s,
-                                          const json_t *handover)
+/* Returns the pod of the agent that may be writing the volume, or NULL. */
+static const json_t *find_writing_agent(struct dc_view *view, const struct dc_observation *s)
 {
-    if (!dc_json_text_is(handover, "claim_uid", s->observed.claim.uid))
-        return DC_HISTORY_GIVEN_TO_OTHER;
-    /* A provisioner that is asked again may return the same storage, or a new and empty one. */
-    return dc_json_text_is(handover, "volume_uid", dc_uid(s->volume))
-               ? DC_HISTORY_GIVEN_TO_CLAIM
-               : DC_HISTORY_MAYBE_USED;
+    const struct dc_observed *o = &s->observed;
+    struct dc_agent_pod writer = {0};
+
+    if (o->hidden.route.writer == DC_WRITER_AGENT && o->agents.on_fill_node &&
+        !o->hidden.populated[0])
+        (void)dc_agent_pod_on(view, s->bundle, o->hidden.node, &writer);
+    return writer.pod;
 }
 
 void dc_observe_history(struct dc_claims *c, struct dc_view *view, struct dc_observation *s)
 {
     struct dc_observed *o = &s->observed;
-    const json_t *spare = find_spare(view, s);
-    struct dc_agent_pod writer = {0};
+    const json_t *holder = find_holder(view, s);
+    struct dc_history_facts facts = {
+        .holder_uid = dc_uid(holder),
+        .is_spare = find_spare(view, s) != NULL,
+        .etcd_was_restored = dc_json_annotation(holder, DC_NOTE_ETCD_RESTORED) != NULL,
+    };
+    struct dc_testimony t = {0};
     char key[KEY_SIZE];
 
-    if (!o->hidden.ours)
-        return;
-    if (s->volume &&
-        (o->volume.foreign || strcmp(o->volume.claim_uid, dc_uid(find_holder(view, s))) != 0))
-        return;
-    /* A cached volume never goes to a user. */
-    if (o->cache.own && !spare) {
-        o->volume.history = DC_HISTORY_UNUSED;
-        return;
-    }
-    if (o->hidden.route.writer == DC_WRITER_AGENT && o->agents.on_fill_node &&
-        !o->hidden.populated[0])
-        (void)dc_agent_pod_on(view, s->bundle, o->hidden.node, &writer);
-    /* Asking before there is a volume puts all of a new leader's questions into one batch. */
-    const struct dc_testimony t =
-        dc_ask_witnesses(c, view, format_key(view, s, key), writer.pod);
-
-    /* A volume that is being provisioned again may turn out to be the user's. */
-    if (!s->volume && (o->hidden.route.supply != DC_SUPPLY_PROVISIONED || spare ||
-                       o->hidden.phase != DC_HIDDEN_CLAIM_PENDING))
-        return;
-    s->handover = t.handover;
-    o->volume.history = t.history;
+    if (dc_needs_history_query(o, &facts))
+        t = dc_ask_witnesses(c, view, format_key(view, s, key), find_writing_agent(view, s));
+    facts.agents = t.verdict;
+    facts.recorded_claim_uid = dc_json_text_or_empty(t.handover, "claim_uid");
+    facts.recorded_volume_uid = dc_json_text_or_empty(t.handover, "volume_uid");
+    o->volume.history = dc_judge_attempt_history(o, &facts);
     o->volume.asked_ms = t.asked_ms;
     o->volume.silent_agent = t.silent_agent;
-    if (t.handover)
-        o->volume.history = interpret_handover(s, t.handover);
-    else if (t.history != DC_HISTORY_PENDING &&
-             dc_json_annotation(find_holder(view, s), DC_NOTE_ETCD_RESTORED))
-        o->volume.history = spare ? DC_HISTORY_GIVEN_TO_OTHER : DC_HISTORY_MAYBE_USED;
-    else if (t.history != DC_HISTORY_PENDING && !t.is_complete &&
-             o->hidden.route.supply == DC_SUPPLY_SPARE)
-        o->volume.history = DC_HISTORY_GIVEN_TO_OTHER;
+    s->handover = t.handover;
 }
 
 void dc_note_new_attempt(struct dc_action_run *run, const json_t *hidden)

@@ -20,6 +20,7 @@
 #include "claims/apply.h"
 #include "claims/handovers.h"
 #include "claims/hidden_claim.h"
+#include "claims/rebind_check.h"
 #include "claims/worker_share.h"
 #include "decant/log.h"
 #include "runtime/cdi_names.h"
@@ -27,14 +28,8 @@
 
 #define CHECKS_MAX 5
 
-struct check {
-    enum { IS_FREE, IS_GONE, IS_UNCHANGED } expects;
-    struct dc_kube_ref ref;
-    const json_t *observed;
-};
-
 struct checks {
-    struct check all[CHECKS_MAX];
+    struct dc_rebind_check all[CHECKS_MAX];
     size_t n;
     char attachment[DC_ATTACHMENT_NAME_SIZE], pod[DC_HIDDEN_CLAIM_NAME_SIZE];
 };
@@ -46,49 +41,52 @@ static void list_checks(const struct dc_action_run *run, struct checks *c)
     const char *shared = dc_worker_share_pod(run->claims, run->entry);
     enum dc_kube_kind kind = DC_KUBE_UPLOAD;
 
-    c->all[c->n++] = (struct check){IS_FREE, dc_ref_of(DC_KUBE_PVC, s->claim), s->claim};
+    c->all[c->n++] =
+        (struct dc_rebind_check){DC_EXPECT_FREE, dc_ref_of(DC_KUBE_PVC, s->claim), s->claim};
     /*
      * The caches are not synchronised, so a new leader may see the completion marker before it
      * sees the pod or the attachment.
      */
     if (dc_writer_is_pod(o->hidden.route.writer))
-        c->all[c->n++] = (struct check){
-            IS_GONE,
+        c->all[c->n++] = (struct dc_rebind_check){
+            DC_EXPECT_GONE,
             {DC_KUBE_POD, run->view->config->volumes_ns,
              shared[0] ? shared : dc_hidden_claim_name(o->claim.uid, c->pod), NULL},
             NULL};
     else if (s->attachment)
-        c->all[c->n++] = (struct check){
-            IS_UNCHANGED, dc_ref_of(DC_KUBE_VOLUMEATTACHMENT, s->attachment), s->attachment};
+        c->all[c->n++] = (struct dc_rebind_check){
+            DC_EXPECT_UNCHANGED, dc_ref_of(DC_KUBE_VOLUMEATTACHMENT, s->attachment),
+            s->attachment};
     else if (o->attachment.needed)
-        c->all[c->n++] = (struct check){
-            IS_GONE,
+        c->all[c->n++] = (struct dc_rebind_check){
+            DC_EXPECT_GONE,
             {DC_KUBE_VOLUMEATTACHMENT, NULL,
              dc_attachment_name(o->hidden.uid, o->hidden.node, c->attachment), NULL},
             NULL};
     (void)dc_source_kind(s->claim, &kind);
-    c->all[c->n++] = (struct check){
-        IS_UNCHANGED, {kind, s->source_ns, o->claim.source_name, NULL}, s->source};
+    c->all[c->n++] = (struct dc_rebind_check){
+        DC_EXPECT_UNCHANGED, {kind, s->source_ns, o->claim.source_name, NULL}, s->source};
     if (!o->origin.clone)
         return;
     kind = o->origin.snapshot ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC;
-    c->all[c->n++] =
-        (struct check){IS_UNCHANGED, {kind, o->origin.ns, o->origin.name, NULL}, s->origin};
+    c->all[c->n++] = (struct dc_rebind_check){
+        DC_EXPECT_UNCHANGED, {kind, o->origin.ns, o->origin.name, NULL}, s->origin};
     kind = dc_json_text_is(s->grant, "kind", "DataVolume") ? DC_KUBE_DATAVOLUME
                                                            : DC_KUBE_REFERENCEGRANT;
     if (s->grant)
-        c->all[c->n++] = (struct check){IS_UNCHANGED, dc_ref_of(kind, s->grant), s->grant};
+        c->all[c->n++] =
+            (struct dc_rebind_check){DC_EXPECT_UNCHANGED, dc_ref_of(kind, s->grant), s->grant};
 }
 
 /*
  * Reads one object. Sources and grants are listed by name, because RBAC always allows list for
  * them, but not always get.
  */
-static void ask_server(const struct check *c, struct dc_outcome *out)
+static void ask_server(const struct dc_rebind_check *c, struct dc_outcome *out)
 {
     char selector[sizeof "metadata.name=" + 256];
 
-    if (c->expects != IS_UNCHANGED) {
+    if (c->expects != DC_EXPECT_UNCHANGED) {
         dc_read(out, c->ref.kind, c->ref.ns, c->ref.name);
         return;
     }
@@ -98,35 +96,6 @@ static void ask_server(const struct check *c, struct dc_outcome *out)
                                              .ref = {c->ref.kind, c->ref.ns, NULL, NULL},
                                              .field_selector = selector},
                    NULL);
-}
-
-/* Whether the live object matches the observed one, or both are missing. */
-static bool is_unchanged(const json_t *observed, const json_t *now)
-{
-    static const char *const same[] = {"metadata.uid", "metadata.deletionTimestamp"};
-
-    for (size_t i = 0; i < DC_LEN(same); i++)
-        if (!dc_json_text_is(now, same[i], dc_json_text_or_empty(observed, same[i])))
-            return false;
-    return dc_json_int(now, "metadata.generation") ==
-           dc_json_int(observed, "metadata.generation");
-}
-
-static bool is_as_expected(const struct dc_observation *s, const struct check *c,
-                           const struct dc_answer *a)
-{
-    const char *named = dc_json_text_or_empty(a->body, "spec.volumeName");
-
-    if (c->expects == IS_GONE)
-        return a->answer == DC_KUBE_NOT_FOUND;
-    if (c->expects == IS_UNCHANGED)
-        return is_unchanged(c->observed, json_array_get(json_object_get(a->body, "items"), 0));
-    /*
-     * The user may already have set volumeName to this PV. Only a different PV is a conflict.
-     */
-    return a->answer == DC_KUBE_DONE && dc_json_is_same_object(a->body, c->observed) &&
-           !dc_json_is_deleting(a->body) &&
-           (!named[0] || strcmp(named, dc_name(s->volume)) == 0);
 }
 
 /*
@@ -146,7 +115,8 @@ static bool pass_checks(struct dc_action_run *run)
     }
     for (size_t i = 0; i < checks.n; i++) {
         if (i < run->view->n_answers &&
-            is_as_expected(run->s, &checks.all[i], &run->view->answers[i]))
+            dc_rebind_check_passes(&checks.all[i], &run->view->answers[i],
+                                   dc_name(run->s->volume)))
             continue;
         (void)dc_fail(&run->out->failure, DC_BUSY, 0, "%s is not as the cache has it",
                       checks.all[i].ref.name);

@@ -84,8 +84,8 @@ static void reconcile_volume(struct dc_view *view, const json_t *volume, void *s
         if (t.handover)
             dc_keep_volume(out, volume, DC_KEPT_MAYBE_USED,
                            dc_json_text_or_empty(t.handover, "claim"));
-        out->finished = t.history != DC_HISTORY_PENDING;
-        facts.history = t.history;
+        out->finished = t.verdict.history != DC_HISTORY_PENDING;
+        facts.history = t.verdict.history;
     }
     dc_kube_patch_test_identity(&patch, volume, true);
     dc_save_reclaim_policy(&patch, volume);

@@ -31,18 +31,19 @@ static void withdraw_clearance(void *context, void *state)
     (void)json_object_del(dc_work_runtime(c->work)->unused_spares, dc_work_key(state));
 }
 
-/* One agent may have the only record, and PVCs can do without spares, so all have to answer. */
-static void judge_spare(struct dc_view *view, const json_t *spare, const struct dc_testimony *t,
-                        struct dc_outcome *out)
+/* Tells the cache whether it may use the spare. A short wait for the agents is not reported. */
+static void publish_clearance(struct dc_view *view, const json_t *spare,
+                              enum dc_history history, uint64_t asked_ms,
+                              struct dc_outcome *out)
 {
     const struct dc_claims *c = view->context;
-    const bool is_pending = t->history == DC_HISTORY_PENDING;
+    const bool is_pending = history == DC_HISTORY_PENDING;
 
-    if (!t->is_complete)
+    if (history != DC_HISTORY_UNUSED)
         dc_wake_in(out, is_pending ? POLL_MS : ABSENCE_POLL_MS);
-    if (!is_pending || view->now_ms - t->asked_ms >= POLL_MS)
+    if (!is_pending || view->now_ms - asked_ms >= POLL_MS)
         out->incomplete |= !dc_json_put(dc_work_runtime(c->work)->unused_spares, dc_uid(spare),
-                                        json_boolean(t->is_complete));
+                                        json_boolean(history == DC_HISTORY_UNUSED));
 }
 
 static void reconcile_spare(struct dc_view *view, const json_t *spare, void *state,
@@ -56,10 +57,11 @@ static void reconcile_spare(struct dc_view *view, const json_t *spare, void *sta
     if (!volume)
         return;
     const struct dc_testimony t = dc_ask_witnesses(c, view, dc_uid(spare), NULL);
+    const enum dc_history history = dc_judge_spare_history(
+        t.verdict, dc_json_annotation(spare, DC_NOTE_ETCD_RESTORED) != NULL);
 
-    if (t.history == DC_HISTORY_PENDING ||
-        (!t.handover && !dc_json_annotation(spare, DC_NOTE_ETCD_RESTORED)))
-        judge_spare(view, spare, &t, out);
+    if (history != DC_HISTORY_GIVEN_TO_OTHER)
+        publish_clearance(view, spare, history, t.asked_ms, out);
     else if (is_reclaimed(view, spare, t.handover))
         return;
     else if (!dc_json_annotation(volume, DC_NOTE_KEPT))

@@ -16,12 +16,10 @@ extern const struct dc_reconciler dc_witness_reconciler;
 void dc_wake_witnesses(struct dc_loop_timer *timer);
 
 struct dc_testimony {
-    /* UNUSED, UNVERIFIED or PENDING. With a handover it is GIVEN_TO_OTHER. */
-    enum dc_history history;
+    struct dc_history_verdict verdict;
     const json_t *handover; /* The fields of the message Handover, or NULL. */
     uint64_t asked_ms;
     const char *silent_agent;
-    bool is_complete; /* Every agent has answered. */
 };
 
 /*

@@ -12,32 +12,26 @@
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "observe/fillers.h"
+#include "plan/fencing.h"
 #include "runtime/schedule/schedule.h"
 #include "runtime/sidecars.h"
 #include "runtime/storage/traits.h"
 
-static bool is_writer_lost(struct dc_view *view, const struct dc_observed *o, bool pod_has_run)
+static void observe_fencing(struct dc_view *view, struct dc_observation *s, bool pod_has_run)
 {
+    struct dc_observed *o = &s->observed;
     const json_t *node = dc_view_get(view, DC_KUBE_NODE, NULL, o->writer.node);
-    const bool is_on_node = strcmp(o->worker.node, o->writer.node) == 0;
+    struct dc_fencing_facts facts = {.node_is_in_service = !dc_node_gone(node),
+                                     .node_is_up = !dc_node_down(node),
+                                     .pod_has_run = pod_has_run};
 
-    if (!dc_writer_is_pod(o->hidden.route.writer))
-        return dc_node_gone(node);
-    /* A kubelet that is down has confirmed nothing, so the pod was deleted by force. */
-    if (pod_has_run && !is_on_node)
-        return dc_node_gone(node) || dc_node_down(node);
-    return dc_node_gone(node) && (is_on_node || o->worker.state == DC_WORKER_NONE);
-}
-
-/*
- * Kubernetes would attach a ReadWriteMany volume to a second node without waiting for the
- * detach.
- */
-static bool can_be_fenced(const struct dc_observation *s)
-{
-    return s->observed.attachment.needed &&
-           dc_volume_traits(s->volume, s->class).detach_stops_writes &&
-           !dc_json_texts_have(dc_json_at(s->volume, "spec.accessModes"), "ReadWriteMany");
+    o->writer.lost = dc_is_writer_lost(o, &facts);
+    if (!o->writer.lost)
+        return;
+    facts.detach_stops_writes = dc_volume_traits(s->volume, s->class).detach_stops_writes;
+    facts.attaches_to_one_node =
+        !dc_json_texts_have(dc_json_at(s->volume, "spec.accessModes"), "ReadWriteMany");
+    o->writer.can_be_fenced = dc_can_fence_writer(o, &facts);
 }
 
 static bool writes_by_pod(const struct dc_observed *o)
@@ -80,18 +74,11 @@ const char *dc_find_healthy_node(struct dc_view *view, const struct dc_observati
                : NULL;
 }
 
-/*
- * A try that fails early, or an agent that has restarted, does not report what was stored
- * before.
- */
-static bool is_nothing_stored(const struct dc_observation *s)
+static bool were_earlier_tries_empty(const struct dc_observation *s)
 {
-    const struct dc_observed *o = &s->observed;
     const char *empty_before = dc_json_annotation(s->hidden, DC_NOTE_EMPTY_BEFORE);
 
-    return o->fill.state == DC_FILL_FAILED && !o->fill.restarted &&
-           o->fill.durable_bytes == 0 && o->fill.use == DC_USE_WRITES &&
-           strcmp(empty_before ? empty_before : "1",
+    return strcmp(empty_before ? empty_before : "1",
                   dc_text(dc_json_annotation(s->hidden, DC_NOTE_GENERATION))) == 0;
 }
 
@@ -102,7 +89,7 @@ static void observe_failures(struct dc_view *view, struct dc_observation *s)
 
     w->repeats = dc_fill_count_repeats(f);
     w->volume_missing = f->volume_missing;
-    w->nothing_stored = is_nothing_stored(s);
+    w->nothing_stored = dc_is_nothing_stored(&s->observed.fill, were_earlier_tries_empty(s));
     w->unreachable = s->observed.hidden.route.writer == DC_WRITER_AGENT &&
                      dc_agent_is_unreachable(view, w->node);
     w->has_other_node = dc_find_healthy_node(view, s) != NULL;
@@ -125,9 +112,7 @@ void dc_observe_writer(struct dc_view *view, struct dc_observation *s)
     struct dc_obs_writer *w = &o->writer;
 
     w->node = recorded ? recorded : o->hidden.node;
-    w->lost =
-        w->node[0] && o->hidden.volume_name[0] && is_writer_lost(view, o, recorded != NULL);
-    w->can_be_fenced = w->lost && can_be_fenced(s);
+    observe_fencing(view, s, recorded != NULL);
     w->replacements = (unsigned)json_object_size(s->entry->replaced);
     w->starting_s = view->wall_ms / 1000 - get_start_time_s(s);
     w->given_up = dc_json_annotation(s->hidden, DC_NOTE_GIVEN_UP) != NULL;

@@ -41,6 +41,7 @@ static void see_hidden(const struct hidden_state *p, struct dc_obs_hidden_claim 
 static void see_rest(const struct world *w, const struct objects *s, struct dc_observed *o)
 {
     o->volume.exists = s->v.exists;
+    o->volume.history = DC_HISTORY_UNUSED;
     o->volume.block = true;
     o->volume.populated = s->v.owner == USER;
     o->volume.capacity_bytes = 64 * DC_MIB;
