@@ -44,37 +44,6 @@
 
 /* --- Reports --- */
 
-/* Tells the user that the API server is rejecting the action. */
-static void describe_refusal(const struct dc_last_action *last, struct dc_report *report)
-{
-    report->phase = report->phase == DC_PHASE_NONE ? DC_PHASE_Pending : report->phase;
-    report->event = DC_EVENT_WARNING;
-    report->reason = last->refused == DC_ACT_CREATE_HIDDEN_CLAIM ? "HiddenClaimRefused"
-                     : last->refused == DC_ACT_CREATE_WORKER     ? "WorkerRefused"
-                                                                 : "ApiRefused";
-    report->error = NULL;
-    (void)snprintf(report->message, sizeof report->message, "%s", last->refusal);
-}
-
-/*
- * Reports a rejected action. Returns the error if it concerns a PVC in the volumes namespace,
- * or else NULL.
- */
-static const char *report_refusal(const struct dc_last_action *last,
-                                  const struct dc_observed *o, struct dc_action *action)
-{
-    const enum dc_action_kind kind = action->kind;
-
-    if (!last->refusal || last->refused != kind || kind == DC_ACT_GIVE_UP_CACHE)
-        return NULL;
-    describe_refusal(last, &action->report);
-    dc_plan_explain_quota(o, last->refusal, action);
-    return kind == DC_ACT_CREATE_HIDDEN_CLAIM || kind == DC_ACT_CREATE_COPY_SOURCE ||
-                   kind == DC_ACT_CREATE_SECOND_VOLUME || kind == DC_ACT_EXPAND_VOLUME
-               ? last->refusal
-               : NULL;
-}
-
 /*
  * Observes an API error that blocks the cached volume. Only the cache PVC's own entry has it.
  */
@@ -230,46 +199,68 @@ static void forget_claim(const struct dc_action_run *run)
     dc_upload_end(run->claims, run->entry, !gone, run->view->now_ms);
 }
 
-static void plan_claim(struct dc_action_run *run, struct dc_observation *s)
+/* Returns the API server's error if it rejects this action on a PVC in the volumes namespace. */
+static const char *find_storage_rejection(const struct dc_last_action *last,
+                                          enum dc_action_kind kind)
+{
+    const bool requests_storage =
+        kind == DC_ACT_CREATE_HIDDEN_CLAIM || kind == DC_ACT_CREATE_COPY_SOURCE ||
+        kind == DC_ACT_CREATE_SECOND_VOLUME || kind == DC_ACT_EXPAND_VOLUME;
+
+    return requests_storage && last->refused == kind ? last->refusal : NULL;
+}
+
+/* Adds the facts that depend on other PVCs. A trial run of the plan shows which are needed. */
+static void complete_observation(const struct dc_action_run *run, struct dc_observation *s)
+{
+    struct dc_action next;
+
+    dc_worker_share_observe(run->claims, run->entry, s);
+    observe_cache_refusal(run, s);
+    dc_observe_history(run->claims, run->view, s);
+    dc_plan_next(&s->observed, &next);
+    if (dc_plan_needs_quota(&s->observed, &next) &&
+        dc_check_front_quota(run->view, s->claim, &s->quota_error) != 0) {
+        s->observed.quota_problem = s->quota_error.msg;
+        dc_plan_next(&s->observed, &next);
+    }
+    dc_worker_share_observe_others(run->claims, run->entry, next.kind, s);
+    dc_observe_shortage(run->view, find_storage_rejection(&run->entry->last, next.kind), s);
+}
+
+static void plan_claim(struct dc_action_run *run, const struct dc_observation *s)
 {
     struct dc_claims *c = run->claims;
     struct dc_entry *e = run->entry;
-    struct dc_err no_quota = {0};
-    struct dc_action action;
+    const struct dc_plan_memory memory = {
+        .stall = &e->stall,
+        .cache_trouble = &e->cache.trouble,
+        .transferred_bytes = e->fill.pulled_bytes + e->fill.verified_bytes,
+        .rejected_action = e->last.refused,
+        .rejection = e->last.refusal,
+    };
+    const struct dc_decision decision = dc_plan_claim(&s->observed, &memory);
+    const struct dc_action *action = &decision.action;
 
-    dc_worker_share_observe(c, e, s);
-    observe_cache_refusal(run, s);
-    dc_observe_history(c, run->view, s);
-    dc_plan_next(&s->observed, &action);
-    if (dc_plan_needs_quota(&s->observed, &action) &&
-        dc_check_front_quota(run->view, s->claim, &no_quota) != 0)
-        dc_plan_await_quota(no_quota.msg, &action);
-    dc_worker_share_adjust(c, e, s, &action);
-    dc_stall_check(&e->stall, &s->observed, e->fill.pulled_bytes + e->fill.verified_bytes,
-                   &action);
-
-    const struct dc_report planned = action.report;
-    dc_observe_shortage(run->view, report_refusal(&e->last, &s->observed, &action), s);
-    dc_cache_check(&e->cache.trouble, &s->observed, &action);
-    dc_backlog_note(&c->backlog, &e->backlog, &planned, run->view->now_ms);
-    dc_guards_note_plan(e, &s->observed, &action);
-    report_status(run, &action, &planned);
+    dc_backlog_note(&c->backlog, &e->backlog, &decision.progress, run->view->now_ms);
+    dc_guards_note_plan(e, &s->observed, action);
+    report_status(run, action, &decision.progress);
     dc_report_slow_zeroing(run);
 
-    uint64_t wait_ms = hold_ms(c, e, &s->observed, &action);
+    uint64_t wait_ms = hold_ms(c, e, &s->observed, action);
     if (wait_ms > 0) {
         dc_wake_in(run->out, wait_ms);
         return;
     }
-    if (action.kind == DC_ACT_PROBE && !s->observed.source.backup.wanted &&
+    if (action->kind == DC_ACT_PROBE && !s->observed.source.backup.wanted &&
         dc_import_share_probe(c, run->view, e, s, run->out))
         return;
-    if (action.kind == DC_ACT_FORGET)
+    if (action->kind == DC_ACT_FORGET)
         forget_claim(run);
-    dc_apply_action(run, &action);
+    dc_apply_action(run, action);
     if (run->step == DC_STEP_NONE && run->out->step != DC_STEP_NONE)
-        log_action(e, &action);
-    if (action.kind == DC_ACT_REST && dc_claim_awaits_secrets(s, &action))
+        log_action(e, action);
+    if (action->kind == DC_ACT_REST && dc_claim_awaits_secrets(s, action))
         dc_retry_on_secret_change(run);
 }
 
@@ -291,8 +282,10 @@ static void reconcile_claim(struct dc_view *view, const json_t *claim, void *sta
         dc_import_note_probe(c, e);
     /* No periodic resync is needed, because the plan sets its own timers. */
     out->finished = true;
-    if (dc_observe_claim(&c->observer, view, e, &s, &out->failure) == 0)
+    if (dc_observe_claim(&c->observer, view, e, &s, &out->failure) == 0) {
+        complete_observation(&run, &s);
         plan_claim(&run, &s);
+    }
     if (e->fill.state == DC_FILL_RUNNING && e->fill.renew_ms > view->now_ms)
         dc_wake_in(out, e->fill.renew_ms - view->now_ms);
     dc_end_reconcile(&run);

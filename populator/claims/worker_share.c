@@ -297,9 +297,9 @@ static uint64_t last_done_ms(const struct dc_claims *c, const json_t *pod)
     return last_ms;
 }
 
-/* Returns how long to keep a pod that only other PVCs still need. */
-static uint64_t keep_for_others(const struct dc_claims *c, struct sharer *x,
-                                const struct dc_observation *s, struct dc_report *report)
+/* Observes the other PVCs in a pod that this PVC no longer needs. */
+static void observe_other_users(const struct dc_claims *c, struct sharer *x,
+                                struct dc_observation *s)
 {
     uint64_t now_ms = s->observed.now_ms;
     char uid[DC_UID_SIZE];
@@ -313,39 +313,33 @@ static uint64_t keep_for_others(const struct dc_claims *c, struct sharer *x,
                                     .runs = s->observed.worker.state == DC_WORKER_RUNS};
     while (dc_next_member(s->worker, &at, uid))
         users.busy += strcmp(uid, x->uid) != 0 && is_busy(c, uid);
-    uint64_t wait_ms = dc_shared_worker_keep_ms(&users);
-    if (wait_ms > 0 && strcmp(report->reason, "WaitingForWorker") == 0)
-        (void)snprintf(report->message, sizeof report->message,
-                       "populated; waiting a moment for %u other PVCs that the same worker pod "
-                       "is populating",
-                       users.busy);
-    return wait_ms;
+    s->observed.sharing.keep_ms = dc_shared_worker_keep_ms(&users);
+    s->observed.sharing.busy_claims = users.busy;
 }
 
 /*
- * It does not start, it has crashed, or slow sources keep the claim from its turn. Whose
- * volume, image or source is to blame shows when each has a pod of its own.
+ * A shared pod has stalled if it has crashed, has not started, or has stored nothing for this PVC.
+ * Giving each PVC its own pod then isolates the volume, image or source that is at fault.
  */
-static bool must_split(const struct dc_claims *c, struct sharer *x,
-                       const struct dc_observation *s, struct dc_action *a)
+static void observe_stall(const struct dc_claims *c, struct sharer *x, struct dc_observation *s)
 {
     const struct dc_observed *o = &s->observed;
     const json_t *status = dc_find_worker_status(s->worker);
     uint64_t wait_ms;
 
-    if (dc_json_int(status, "restartCount") > 0)
-        return true;
-    if (o->worker.state == DC_WORKER_WAITS) {
+    if (dc_json_int(status, "restartCount") > 0) {
+        wait_ms = 0;
+    } else if (o->worker.state == DC_WORKER_WAITS) {
         wait_ms = dc_shared_worker_start_ms(o->now_ms, x->seen_ms, o->worker.reason);
     } else if (o->fill.state == DC_FILL_RUNNING && o->fill.durable_bytes == 0) {
         x->runs_ms = x->runs_ms ? x->runs_ms : o->now_ms;
         wait_ms =
             dc_shared_worker_turn_ms(o->now_ms, DC_MAX(x->runs_ms, last_done_ms(c, s->worker)));
     } else {
-        return false;
+        return;
     }
-    a->wait_ms = a->wait_ms ? DC_MIN(a->wait_ms, wait_ms) : wait_ms;
-    return wait_ms == 0;
+    s->observed.sharing.is_stalled = true;
+    s->observed.sharing.split_ms = wait_ms;
 }
 
 void dc_worker_share_observe(struct dc_claims *c, const struct dc_entry *e,
@@ -369,34 +363,29 @@ void dc_worker_share_observe(struct dc_claims *c, const struct dc_entry *e,
     s->observed.worker.shared = x->pod[0] != '\0';
 }
 
-void dc_worker_share_adjust(struct dc_claims *c, struct dc_entry *e,
-                            const struct dc_observation *s, struct dc_action *a)
+void dc_worker_share_observe_others(struct dc_claims *c, const struct dc_entry *e,
+                                    enum dc_action_kind next, struct dc_observation *s)
 {
     bool shared = s->worker && s->observed.worker.shared;
-    bool creates = a->kind == DC_ACT_CREATE_WORKER &&
+    bool creates = next == DC_ACT_CREATE_WORKER &&
                    s->observed.hidden.route.writer != DC_WRITER_TWO_WORKERS;
-    bool rests = a->kind == DC_ACT_REST || a->kind == DC_ACT_START_FILL;
-    bool comes = a->kind == DC_ACT_REST && is_coming(s);
+    bool rests = next == DC_ACT_REST || next == DC_ACT_START_FILL;
+    bool comes = next == DC_ACT_REST && is_coming(s);
     struct sharer *x =
         creates || comes ? get_sharer(&c->sharers, e->uid) : find_sharer(&c->sharers, e->uid);
-    uint64_t wait_ms = 0;
 
     if (!x)
         return;
     if (creates)
-        wait_ms = wait_for_others(c, x, s);
+        s->observed.sharing.gather_ms = wait_for_others(c, x, s);
     else if (comes)
         note_coming(x, s);
     else
         stop_waiting(x);
-    if (shared && a->kind == DC_ACT_DELETE_WORKER)
-        wait_ms = keep_for_others(c, x, s, &a->report);
-    else if (shared && rests && !s->observed.worker.deleting && must_split(c, x, s, a))
-        a->kind = DC_ACT_DELETE_WORKER;
-    if (wait_ms > 0) {
-        a->kind = DC_ACT_REST;
-        a->wait_ms = wait_ms;
-    }
+    if (shared && next == DC_ACT_DELETE_WORKER)
+        observe_other_users(c, x, s);
+    else if (shared && rests && !s->observed.worker.deleting)
+        observe_stall(c, x, s);
 }
 
 const char *dc_worker_share_pod(const struct dc_claims *c, const struct dc_entry *e)

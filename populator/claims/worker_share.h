@@ -18,11 +18,9 @@
 /* Adds the facts about pod sharing to the observation. Call it after dc_observe_claim(). */
 void dc_worker_share_observe(struct dc_claims *c, const struct dc_entry *e,
                              struct dc_observation *s);
-/*
- * Before what the plan says is done: it may have to wait for others, or a pod has to be split.
- */
-void dc_worker_share_adjust(struct dc_claims *c, struct dc_entry *e,
-                            const struct dc_observation *s, struct dc_action *a);
+/* Registers the PVC's `next` step for other PVCs to see, and sets `s->observed.sharing`. */
+void dc_worker_share_observe_others(struct dc_claims *c, const struct dc_entry *e,
+                                    enum dc_action_kind next, struct dc_observation *s);
 /*
  * Returns a new array of the other temporary PVCs that will share the pod of `e`. Returns NULL
  * if there are none, or if out of memory.

@@ -141,6 +141,7 @@ struct dc_observation {
     /* Buffers for strings in `observed`. */
     char drivers[256], refusal[512], user[320], why[512], made_from[DC_UID_SIZE], secret[256],
         shared[256], classless[320];
+    struct dc_err quota_error;
 };
 
 /*

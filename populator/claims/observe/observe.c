@@ -185,18 +185,18 @@ static void observe_class(struct dc_view *view, const struct dc_entry *e,
     (void)dc_class_names_claim(class, s->secret, sizeof s->secret);
     ret->listed =
         dc_fill_mode_of(view, s->observer->agents, provisioner, class) == DC_MODE_LISTED;
-    ret->direct =
-        ret->listed || (!e->by_pod && dc_is_direct(s->observer, view, provisioner, class,
-                                                   s->observed.claim.selected_node));
-    /*
-     * If fills may not run on the selected node, use a worker pod, for which the scheduler
-     * finds an allowed node.
-     */
     const json_t *selected =
         s->placement ? dc_view_get(view, DC_KUBE_NODE, NULL, s->observed.claim.selected_node)
                      : NULL;
-    if (selected && !dc_placement_allows(s->placement, selected))
-        ret->direct = false;
+
+    ret->direct = dc_choose_direct_mode((struct dc_direct_mode_facts){
+        .is_listed = ret->listed,
+        .is_available = !ret->listed && dc_is_direct(s->observer, view, provisioner, class,
+                                                     s->observed.claim.selected_node),
+        .has_failed = e->by_pod,
+        .node_is_allowed = !selected || dc_placement_allows(s->placement, selected),
+        .node_pulls = dc_source_node_pulls(json_object_get(s->source, "spec")),
+    });
 }
 
 /*
@@ -593,8 +593,6 @@ static void observe_source(struct dc_view *view, const struct dc_entry *e,
     if (!s->observed.class.is_static &&
         dc_backup_volume_bytes(view, s->claim, e->probe.backup) > 0)
         ret->backup.claim_bytes = 0; /* A large enough PV will be requested anyway. */
-    if (ret->node_pulls)
-        s->observed.class.direct = false;
 }
 
 static bool names_volume(const json_t *claim, const json_t *volume)

@@ -245,7 +245,6 @@ struct dc_observed {
     struct dc_obs_class class;
     struct dc_obs_source source;
     struct dc_obs_cache cache;
-    struct dc_obs_shortage shortage;
     struct dc_obs_origin origin;
     struct dc_obs_shared_snapshot shared_snapshot;
     struct dc_obs_copy_source copy_source;
@@ -262,4 +261,10 @@ struct dc_observed {
     struct dc_obs_fill fill;
     struct dc_obs_writer writer;
     struct dc_obs_export export;
+
+    /* The remaining facts are expensive, and are observed only if the next step needs them. */
+    struct dc_obs_sharing sharing;
+    struct dc_obs_shortage shortage;
+    /* Why the namespace's quota does not allow a volume, or NULL. */
+    const char *quota_problem;
 };

@@ -41,3 +41,15 @@ struct dc_obs_worker {
     uint64_t saved_ms;
     uint64_t ended_ms; /* When the last pod disappeared, or 0 if unknown. */
 };
+
+/* The other PVCs that share the worker pod, or could share it. See plan/shared_worker.h. */
+struct dc_obs_sharing {
+    /* How long to wait for more PVCs before the pod is created. */
+    uint64_t gather_ms;
+    /* How long to keep the pod for the PVCs that are still being populated, and their number. */
+    uint64_t keep_ms;
+    unsigned busy_claims;
+    /* The shared pod makes no progress for this PVC, and is deleted in `split_ms`. */
+    bool is_stalled;
+    uint64_t split_ms;
+};

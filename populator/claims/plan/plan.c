@@ -11,6 +11,7 @@
 #include <assert.h>
 
 #include "base/num.h"
+#include "plan/plan_quota.h"
 #include "plan/steps.h"
 
 /* Dispatches to the route's writer. plan_take_spare() has already handled spares. */
@@ -47,4 +48,36 @@ void dc_plan_next(const struct dc_observed *o, struct dc_action *ret)
     ret->permit = dc_judge_attempt(dc_attempt_of(o));
     plan_await_history(o, ret);
     plan_add_placement(o, ret);
+    plan_await_quota(o, ret);
+    plan_share_worker(o, ret);
+}
+
+/* Tells the user that the API server is rejecting the action. */
+static void report_rejection(const struct dc_observed *o, const char *error,
+                             struct dc_action *a)
+{
+    const char *reason = a->kind == DC_ACT_CREATE_HIDDEN_CLAIM ? "HiddenClaimRefused"
+                         : a->kind == DC_ACT_CREATE_WORKER     ? "WorkerRefused"
+                                                               : "ApiRefused";
+
+    plan_report(a, a->report.phase == DC_PHASE_NONE ? DC_PHASE_Pending : a->report.phase,
+                DC_EVENT_WARNING, reason, "%s", error);
+    dc_plan_explain_quota(o, error, a);
+}
+
+struct dc_decision dc_plan_claim(const struct dc_observed *o,
+                                 const struct dc_plan_memory *memory)
+{
+    struct dc_decision decision;
+    struct dc_action *a = &decision.action;
+
+    dc_plan_next(o, a);
+    dc_stall_check(memory->stall, o, memory->transferred_bytes, a);
+    decision.progress = a->report;
+    /* The report of DC_ACT_GIVE_UP_CACHE is stored on the cache PVC, and must not change. */
+    if (memory->rejection && memory->rejected_action == a->kind &&
+        a->kind != DC_ACT_GIVE_UP_CACHE)
+        report_rejection(o, memory->rejection, a);
+    dc_cache_check(memory->cache_trouble, o, a);
+    return decision;
 }

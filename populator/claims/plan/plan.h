@@ -175,7 +175,7 @@ struct dc_action {
     "the source has no strong ETag, date or digest that tells its versions apart, or the " \
     "node agents are older than the controller"
 
-/* Chooses the next action. `*ret` borrows strings from `o`. Thread-safe. */
+/* Chooses the next action from the observation alone. `*ret` borrows strings from `o`. Thread-safe. */
 void dc_plan_next(const struct dc_observed *o, struct dc_action *ret);
 
 /*
@@ -248,3 +248,27 @@ struct dc_cache_trouble {
  */
 void dc_cache_check(struct dc_cache_trouble *trouble, const struct dc_observed *o,
                     struct dc_action *a);
+
+/* The state from earlier reconciles of a PVC. dc_plan_claim() updates the two timers. */
+struct dc_plan_memory {
+    struct dc_stall *stall;
+    struct dc_cache_trouble *cache_trouble;
+    /* The bytes that the fill has downloaded or verified. */
+    uint64_t transferred_bytes;
+    /* The last action that the API server rejected, and its error. The error is NULL if none. */
+    enum dc_action_kind rejected_action;
+    const char *rejection;
+};
+
+struct dc_decision {
+    struct dc_action action;
+    /* The report without API errors and cache evictions. */
+    struct dc_report progress;
+};
+
+/*
+ * Makes the final decision for a PVC: dc_plan_next(), followed by the rules that depend on
+ * earlier reconciles. The controller may delay the action, but never replaces it.
+ */
+struct dc_decision dc_plan_claim(const struct dc_observed *o,
+                                 const struct dc_plan_memory *memory);

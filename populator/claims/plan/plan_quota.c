@@ -15,9 +15,12 @@ bool dc_plan_needs_quota(const struct dc_observed *o, const struct dc_action *a)
     return allocates[a->kind] && !o->hidden.exists;
 }
 
-void dc_plan_await_quota(const char *why, struct dc_action *a)
+void plan_await_quota(const struct dc_observed *o, struct dc_action *a)
 {
-    plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "WaitingForQuota", "%.500s", why);
+    if (!o->quota_problem || !dc_plan_needs_quota(o, a))
+        return;
+    plan_report(a, DC_PHASE_Pending, DC_EVENT_WARNING, "WaitingForQuota", "%.500s",
+                o->quota_problem);
     a->kind = DC_ACT_REST;
     a->wait_ms = DC_QUOTA_RECHECK_MS;
 }

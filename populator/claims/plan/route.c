@@ -2,6 +2,14 @@
 /* plan/route.c - chooses the route of a PVC, or explains why there is none. */
 #include "plan/steps.h"
 
+bool dc_choose_direct_mode(struct dc_direct_mode_facts facts)
+{
+    /* Only a pod can be scheduled on another node, or have an image pulled for it. */
+    if (!facts.node_is_allowed || facts.node_pulls)
+        return false;
+    return facts.is_listed || (facts.is_available && !facts.has_failed);
+}
+
 static bool refuse_class(const struct dc_observed *o, struct dc_action *a)
 {
     const struct dc_obs_class *c = &o->class;

@@ -49,3 +49,19 @@ static inline bool dc_writer_is_pod(enum dc_writer writer)
 {
     return writer == DC_WRITER_WORKER || writer == DC_WRITER_TWO_WORKERS;
 }
+
+struct dc_direct_mode_facts {
+    /* An administrator has chosen direct mode for the driver. */
+    bool is_listed;
+    /* The driver is known to work with agents, and an agent is available. */
+    bool is_available;
+    /* Direct mode has already failed for this PVC. */
+    bool has_failed;
+    /* Fills may run on the PVC's selected node, or no node is selected. */
+    bool node_is_allowed;
+    /* The node's container runtime must pull the image. */
+    bool node_pulls;
+};
+
+/* Whether an agent writes the volume, rather than a worker pod. */
+bool dc_choose_direct_mode(struct dc_direct_mode_facts facts);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "plan/steps.h"
 
 /*
  * How long to wait for the next PVC, and for all of them. Most provisioners create only a few
@@ -73,4 +74,29 @@ uint64_t dc_shared_worker_start_ms(uint64_t now_ms, uint64_t since_ms, const cha
     if (strcmp(reason, "WorkerImageNotPulled") == 0)
         return START_MS;
     return left_ms(now_ms, since_ms, START_MS);
+}
+
+void plan_share_worker(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_sharing *sharing = &o->sharing;
+
+    if (a->kind == DC_ACT_CREATE_WORKER && sharing->gather_ms > 0) {
+        a->kind = DC_ACT_REST;
+        a->wait_ms = sharing->gather_ms;
+    } else if (a->kind == DC_ACT_DELETE_WORKER && sharing->keep_ms > 0) {
+        a->kind = DC_ACT_REST;
+        a->wait_ms = sharing->keep_ms;
+        if (plan_same(a->report.reason, "WaitingForWorker"))
+            plan_report(
+                a, a->report.phase, a->report.event, a->report.reason,
+                "populated; waiting a moment for %u other PVCs that the same worker pod "
+                "is populating",
+                sharing->busy_claims);
+    } else if (sharing->is_stalled &&
+               (a->kind == DC_ACT_REST || a->kind == DC_ACT_START_FILL)) {
+        if (sharing->split_ms > 0)
+            plan_wake_within(a, sharing->split_ms);
+        else
+            a->kind = DC_ACT_DELETE_WORKER;
+    }
 }

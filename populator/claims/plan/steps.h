@@ -76,6 +76,10 @@ plan_step plan_awaits_upload;
  * over.
  */
 void plan_await_history(const struct dc_observed *o, struct dc_action *a);
+/* Holds back an action that allocates storage while the namespace has no quota for it. */
+void plan_await_quota(const struct dc_observed *o, struct dc_action *a);
+/* Delays creating or deleting a shared worker pod, and deletes one that has stalled. */
+void plan_share_worker(const struct dc_observed *o, struct dc_action *a);
 /*
  * Takes the next step to stop the writer and detach the volume. Returns false when that is
  * done.

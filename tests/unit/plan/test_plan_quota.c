@@ -12,7 +12,8 @@ static void test_only_new_storage_waits(void **state)
     at_resolve(&o);
     dc_plan_next(&o, &a);
     assert_true(dc_plan_needs_quota(&o, &a));
-    dc_plan_await_quota("no room", &a);
+    o.quota_problem = "no room";
+    dc_plan_next(&o, &a);
     assert_int_equal(a.kind, DC_ACT_REST);
     assert_int_equal(a.wait_ms, DC_QUOTA_RECHECK_MS);
     assert_string_equal(a.report.reason, "WaitingForQuota");
