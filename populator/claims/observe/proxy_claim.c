@@ -101,6 +101,7 @@ struct dc_proxy_observation dc_inspect_proxy(struct dc_view *view,
     if (!dc_json_text_is(requester, "metadata.namespace", view->config->volumes_ns))
         requester = NULL;
     struct dc_proxy_facts f = {
+        .requester = DC_REQUESTER_GONE,
         .in_expected_place = dc_is_declared(requester, DC_NOTE_MADE_IN, dc_namespace(proxy)) &&
                              strcmp(get_proxy_name(view, requester), dc_name(proxy)) == 0,
         .has_expected_spec =

@@ -10,16 +10,20 @@
 #include "runtime/storage/drivers.h"
 #include "runtime/storage/private_storage.h"
 
-static const char *const supplies[] = {[DC_SUPPLY_PROVISIONED] = "provisioned",
+static const char *const supplies[] = {[DC_SUPPLY_UNKNOWN] = "unknown",
+                                       [DC_SUPPLY_PROVISIONED] = "provisioned",
                                        [DC_SUPPLY_DEFERRED] = "deferred",
                                        [DC_SUPPLY_PROXY] = "proxy",
                                        [DC_SUPPLY_STATIC] = "static",
                                        [DC_SUPPLY_SPARE] = "spare",
                                        NULL};
-static const char *const writers[] = {
-    [DC_WRITER_AGENT] = "agent",         [DC_WRITER_WORKER] = "worker",
-    [DC_WRITER_TWO_WORKERS] = "workers", [DC_WRITER_DRIVER] = "driver",
-    [DC_WRITER_NONE] = "none",           NULL};
+static const char *const writers[] = {[DC_WRITER_UNKNOWN] = "unknown",
+                                      [DC_WRITER_AGENT] = "agent",
+                                      [DC_WRITER_WORKER] = "worker",
+                                      [DC_WRITER_TWO_WORKERS] = "workers",
+                                      [DC_WRITER_DRIVER] = "driver",
+                                      [DC_WRITER_NONE] = "none",
+                                      NULL};
 static const char *const storages[] = {[DC_STORAGE_UNKNOWN] = "unknown",
                                        [DC_STORAGE_PRIVATE] = "private",
                                        [DC_STORAGE_SHARED] = "shared",
@@ -63,7 +67,8 @@ static bool parse_route(const char *text, struct dc_route *ret)
         !parse_word(&text, writers, &writer) || !parse_word(&text, storages, &storage))
         return false;
     *ret = (struct dc_route){supply, writer, storage};
-    return (supply == DC_SUPPLY_SPARE) == (writer == DC_WRITER_NONE);
+    return supply != DC_SUPPLY_UNKNOWN && writer != DC_WRITER_UNKNOWN &&
+           (supply == DC_SUPPLY_SPARE) == (writer == DC_WRITER_NONE);
 }
 
 enum dc_storage dc_storage_of_class(struct dc_view *view, const json_t *class, bool is_block)

@@ -42,8 +42,8 @@ struct dc_obs_claim {
 
 /* What the driver's clone of a Block volume contains beyond the size of its source. */
 enum dc_clone_tail {
-    DC_CLONE_TAIL_ACCEPTABLE, /* Zeros, or the StorageClass is exempt from zeroing. */
     DC_CLONE_TAIL_UNKNOWN,
+    DC_CLONE_TAIL_ACCEPTABLE, /* Zeros, or the StorageClass is exempt from zeroing. */
     DC_CLONE_TAIL_NOISE,
 };
 
@@ -61,8 +61,8 @@ struct dc_obs_class {
     bool needs_unique_name;
     /* The StorageClass gives each namespace its own directory. */
     bool directory_per_namespace;
-    /* Whether the driver accepts ReadOnlyMany. Only set for a PVC that has no other mode. */
-    enum { DC_READ_ONLY_WORKS, DC_READ_ONLY_UNTESTED, DC_READ_ONLY_REFUSED } read_only;
+    /* Whether the driver accepts ReadOnlyMany. A writable PVC gets DC_READ_ONLY_WORKS. */
+    enum { DC_READ_ONLY_UNTESTED, DC_READ_ONLY_WORKS, DC_READ_ONLY_REFUSED } read_only;
     bool lacks_many_writers; /* The PVC requests ReadWriteMany, which the traits do not list. */
     enum dc_storage storage;
     enum dc_clone_tail clone_tail;

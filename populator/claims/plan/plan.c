@@ -29,6 +29,13 @@ static bool write_volume(const struct dc_observed *o, struct dc_action *a)
     return writers[o->hidden.route.writer](o, a);
 }
 
+/* Without the route, it is unknown who may be writing the volume, and whose volume it is. */
+static bool lacks_route(const struct dc_obs_hidden_claim *hidden)
+{
+    return hidden->ours && (hidden->route.supply == DC_SUPPLY_UNKNOWN ||
+                            hidden->route.writer == DC_WRITER_UNKNOWN);
+}
+
 void dc_plan_next(const struct dc_observed *o, struct dc_action *ret)
 {
     static plan_step *const steps[] = {
@@ -39,6 +46,8 @@ void dc_plan_next(const struct dc_observed *o, struct dc_action *ret)
 
     *ret = (struct dc_action){
         .kind = DC_ACT_REST, .node = "", .from = "", .why = "", .report.reason = ""};
+    if (lacks_route(&o->hidden))
+        return;
     bool decided = false;
 
     for (size_t i = 0; !decided; i++) {

@@ -12,8 +12,9 @@
 
 #include "base/volume/permit.h"
 
-/* Where the volume comes from. Each value has its module, supply_NAME.c. */
+/* Where the volume comes from. The modules are supply_NAME.c. */
 enum dc_supply {
+    DC_SUPPLY_UNKNOWN,
     /* The PV is provisioned for the temporary PVC. */
     DC_SUPPLY_PROVISIONED,
     /* The PV is provisioned when the first bytes of an upload arrive. */
@@ -28,6 +29,7 @@ enum dc_supply {
 
 /* Who puts the data into the volume. The modules are writer_NAME.c. */
 enum dc_writer {
+    DC_WRITER_UNKNOWN,
     DC_WRITER_AGENT,
     DC_WRITER_WORKER,
     /* One worker pod reads the source on its node, and another one writes. */

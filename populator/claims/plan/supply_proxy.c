@@ -76,6 +76,8 @@ enum dc_proxy_step dc_plan_proxy(const struct dc_proxy_facts *f)
 {
     const bool is_valid = dc_proxy_is_valid(f);
 
+    if (f->requester == DC_REQUESTER_UNKNOWN || f->volume == DC_PROXY_VOLUME_UNKNOWN)
+        return DC_PROXY_REST;
     if (f->volume == DC_PROXY_VOLUME_NEW && is_valid)
         return DC_PROXY_MOVE_VOLUME;
     if (f->volume == DC_PROXY_VOLUME_NEW && (f->may_share_storage || !f->is_unbindable) &&
@@ -98,9 +100,12 @@ enum dc_proxy_step dc_plan_proxy(const struct dc_proxy_facts *f)
 
 struct dc_permit dc_judge_proxy_volume(const struct dc_proxy_facts *f, const char *uid)
 {
+    const bool is_ours =
+        f->volume == DC_PROXY_VOLUME_NEW || f->volume == DC_PROXY_VOLUME_RELEASED;
+
     return dc_judge_volume(&(struct dc_volume_facts){
         .uid = uid,
-        .holder = f->volume == DC_PROXY_VOLUME_FOREIGN ? DC_HOLDER_OTHER : DC_HOLDER_DECANT,
+        .holder = is_ours ? DC_HOLDER_DECANT : DC_HOLDER_OTHER,
         /* No pod can mount a PVC that cannot be bound. */
         .history = f->is_unbindable ? DC_HISTORY_UNUSED : DC_HISTORY_MAYBE_USED,
         .storage = f->may_share_storage ? DC_STORAGE_SHARED : DC_STORAGE_UNKNOWN,

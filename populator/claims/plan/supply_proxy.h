@@ -10,11 +10,17 @@
 
 struct dc_proxy_facts {
     /* The temporary PVC that the proxy was created for. */
-    enum { DC_REQUESTER_GONE, DC_REQUESTER_WAITS, DC_REQUESTER_SERVED } requester;
+    enum {
+        DC_REQUESTER_UNKNOWN,
+        DC_REQUESTER_GONE,
+        DC_REQUESTER_WAITS,
+        DC_REQUESTER_SERVED
+    } requester;
     /* Users can edit and copy a proxy (I11). Its volume is used only if these three hold. */
     bool in_expected_place, has_expected_spec, is_unbindable;
     /* The PV whose claimRef is the proxy. */
     enum {
+        DC_PROXY_VOLUME_UNKNOWN,
         DC_PROXY_VOLUME_NONE,
         DC_PROXY_VOLUME_NEW,
         DC_PROXY_VOLUME_RELEASED,

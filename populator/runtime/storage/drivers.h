@@ -108,7 +108,7 @@ bool dc_is_snapshot_limit_error(const char *message);
 
 /* --- driver_variants.c --- */
 
-enum dc_driver_match { DC_DRIVER_KNOWN, DC_DRIVER_UNKNOWN, DC_DRIVER_PARAMETERS_UNKNOWN };
+enum dc_driver_match { DC_DRIVER_UNKNOWN, DC_DRIVER_KNOWN, DC_DRIVER_PARAMETERS_UNKNOWN };
 
 /*
  * Looks up the StorageProfile defaults for a StorageClass. `*ret` is NULL unless the result is

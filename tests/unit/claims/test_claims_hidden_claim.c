@@ -42,13 +42,15 @@ static json_t *make_for(json_t *stolen, const char *node)
 {
     dc_autojson json_t *claim = stolen;
     dc_autojson json_t *source = parse(source_text);
-    const struct dc_hidden_claim_spec spec = {.claim = claim,
-                                              .source = source,
-                                              .volumes_ns = "hidden",
+    const struct dc_hidden_claim_spec spec = {
+        .claim = claim,
+        .route = {.supply = DC_SUPPLY_PROVISIONED, .writer = DC_WRITER_AGENT},
+        .source = source,
+        .volumes_ns = "hidden",
 
-                                              .node = node,
-                                              .validator = "\"etag\"",
-                                              .attempt = 2};
+        .node = node,
+        .validator = "\"etag\"",
+        .attempt = 2};
     struct dc_err err = {0};
     json_t *hidden = NULL;
 

@@ -32,6 +32,8 @@ void at_resolve(struct dc_observed *o)
         .class = {.exists = true,
                   .csi = true,
                   .direct = true,
+                  .read_only = DC_READ_ONLY_WORKS,
+                  .clone_tail = DC_CLONE_TAIL_ACCEPTABLE,
                   .provisioner = "csi.example",
                   .secret = "",
                   .shared = ""},
@@ -44,6 +46,7 @@ void at_resolve(struct dc_observed *o)
                   .reason = "",
                   .message = ""},
         .hidden = {.uid = "",
+                   .route = {.supply = DC_SUPPLY_PROVISIONED, .writer = DC_WRITER_AGENT},
                    .volume_name = "",
                    .selected_node = "",
                    .node = "",
@@ -265,6 +268,9 @@ static void check_row(const struct plan_case *c, const struct dc_action *a)
 static void write_row(FILE *out, const struct plan_case *c, const struct dc_action *a)
 {
     static const char *const events[] = {"-", "Normal", "Warning", "Passing"};
+    static const char *const supplies[] = {[DC_SUPPLY_PROXY] = "proxy",
+                                           [DC_SUPPLY_STATIC] = "static",
+                                           [DC_SUPPLY_SPARE] = "spare"};
     static const char *const kept_reasons[] = {[DC_KEPT_MAYBE_USED] = "MaybeUsed",
                                                [DC_KEPT_SHARED] = "Shared",
                                                [DC_KEPT_NOT_EMPTY] = "NotEmpty",
@@ -285,7 +291,7 @@ static void write_row(FILE *out, const struct plan_case *c, const struct dc_acti
     if (a->kind == DC_ACT_CREATE_HIDDEN_CLAIM && a->bytes)
         fprintf(out, " bytes=%" PRIu64, a->bytes);
     if (a->kind == DC_ACT_CREATE_HIDDEN_CLAIM && a->route.supply > DC_SUPPLY_DEFERRED)
-        fprintf(out, " supply=%d", (int)a->route.supply);
+        fprintf(out, " supply=%s", supplies[a->route.supply]);
     if (a->kind == DC_ACT_RECLAIM_RETAIN)
         fprintf(out, " kept=%s", kept_reasons[a->permit.keep_reason]);
     if (a->refused)

@@ -9,6 +9,7 @@
 #define DELETED(ms) f.deleting = true, f.deleted_for_ms = (ms)
 
 static const struct dc_proxy_facts as_created = {.requester = DC_REQUESTER_WAITS,
+                                                 .volume = DC_PROXY_VOLUME_NONE,
                                                  .in_expected_place = true,
                                                  .has_expected_spec = true,
                                                  .is_unbindable = true,
@@ -27,6 +28,8 @@ static void moves_the_volume_and_goes(void **state)
     EXPECT(AWAIT_VOLUME, MAY_SHARE);
     EXPECT(AWAIT_VOLUME, RELEASED);
     EXPECT(MOVE_VOLUME, NEW_VOLUME);
+    EXPECT(REST, f.requester = DC_REQUESTER_UNKNOWN);
+    EXPECT(REST, f.volume = DC_PROXY_VOLUME_UNKNOWN);
     EXPECT(DROP_FINALIZER, f.requester = DC_REQUESTER_SERVED, MAY_SHARE);
     EXPECT(DELETE, f.requester = DC_REQUESTER_SERVED, RELEASED);
     EXPECT(REST, DELETED(0), RELEASED);
