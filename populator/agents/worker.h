@@ -13,7 +13,7 @@
  */
 #pragma once
 #include "base/text/json.h"
-#include "plan/observed_worker.h"
+#include "plan/observed.h"
 #include "registry/reference.h"
 #include "runtime/certs/cert_rotation.h"
 #include "runtime/frame/reconciler.h"

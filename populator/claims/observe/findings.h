@@ -9,13 +9,29 @@
 
 #include "agents/source.h"
 #include "kube/object.h"
-#include "observe/entry_text.h"
 #include "observe/secrets_findings.h"
 #include "plan/plan.h"
 #include "runtime/names.h"
 
 struct dc_entry;
 struct dc_fill_stream;
+
+/*
+ * The size limit of an entry's strings. Empty ones are stored as NULL, to save memory with
+ * thousands of PVCs.
+ */
+#define DC_TEXT_SIZE 640
+/*
+ * Replaces `*text` with a copy of `value`, truncated if necessary. If out of memory, sets it to
+ * NULL and returns false.
+ */
+bool dc_text_set(char **text, const char *value);
+
+/* Returns `text`, or "" if it is NULL. */
+static inline const char *dc_text(const char *text)
+{
+    return text ? text : "";
+}
 
 /* How long the result of a probe stays valid. */
 #define DC_PROBE_FRESH_MS 10000u
