@@ -481,8 +481,17 @@ static void set_final_policy(struct dc_kube_patch *patch, const json_t *volume,
         (void)dc_allow_deletion(patch, volume, permit);
         return;
     }
+    const bool is_scratch = is_of_export(claim) || is_of_drill(claim);
+
+    if (is_scratch && !permit.may_delete &&
+        (!permit.may_release || dc_volume_is_retained(volume))) {
+        /* No user knows about this PV, so it must be reported when its PVC is gone. */
+        dc_mark_volume_kept(patch, volume, permit.keep_reason,
+                            dc_text(dc_json_annotation(hidden, DC_NOTE_CLAIM)));
+        return;
+    }
     dc_restore_reclaim_policy(patch, volume);
-    if (is_of_export(claim) || is_of_drill(claim))
+    if (is_scratch)
         (void)dc_allow_deletion(patch, volume, permit);
 }
 

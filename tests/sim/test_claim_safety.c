@@ -5,6 +5,7 @@
 #include "base/num.h"
 #include "claims/controller.h"
 #include "rpc/fill_error.h"
+#include "runtime/storage/kept_volume.h"
 #include "sim/claims_world.h"
 #include "sim/etcd.h"
 
@@ -361,6 +362,22 @@ static void delete_export_volume(void)
     assert_false(
         is_retained(sim_text(DC_EXPORT_ID_PREFIX "%s", sim_uid(export)), import, export));
     assert_true(is_retained("export-of-mine", import, export));
+
+    /* If the storage may be shared, the PV survives, and must be reported as kept. */
+    sim_create("{kind: StorageClass, metadata: {name: unknown}, provisioner: " SIM_DRIVER
+               ", reclaimPolicy: Retain}");
+    const json_t *claim =
+        create_claim_with(sim_text(DC_EXPORT_ID_PREFIX "%s.1", sim_uid(export)), import,
+                          sim_text("ownerReferences: [%s]", sim_owner_reference(export)),
+                          "storageClassName: unknown");
+
+    await_filled(claim, URL);
+    const json_t *volume = volume_of(claim);
+    enum dc_kept_reason reason;
+
+    sim_delete(claim);
+    sim_await(dc_volume_is_kept(sim_latest(volume), HIDDEN, &reason));
+    assert_int_equal(reason, DC_KEPT_MAYBE_SHARED);
 }
 
 /* Another team's objects have our labels, and name the UID of a claim that is being filled or of none. */

@@ -203,6 +203,21 @@ void dc_restore_reclaim_policy(struct dc_kube_patch *patch, const json_t *volume
             dc_kube_patch_remove(patch, "metadata", "annotations", *key);
 }
 
+void dc_mark_volume_kept(struct dc_kube_patch *patch, const json_t *volume,
+                         enum dc_kept_reason reason, const char *owner)
+{
+    set_annotation(patch, DC_NOTE_KEPT, dc_kept_reasons[reason].name);
+    if (owner[0])
+        set_annotation(patch, DC_NOTE_KEPT_FOR, owner);
+    if (reason == DC_KEPT_SHARED || reason == DC_KEPT_NOT_EMPTY)
+        set_annotation(patch, DC_NOTE_PRIVATE, "false");
+    /*
+     * A static PV has no provisioner to delete it, and its reclaim policy must not change (I3).
+     */
+    if (dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY))
+        dc_retain_volume(patch, volume);
+}
+
 void dc_keep_volume(struct dc_outcome *out, const json_t *volume, enum dc_kept_reason reason,
                     const char *owner)
 {
@@ -212,15 +227,6 @@ void dc_keep_volume(struct dc_outcome *out, const json_t *volume, enum dc_kept_r
                        "spec", "claimRef", "uid");
     if (!dc_json_at(volume, "metadata.annotations"))
         dc_kube_patch_add(&patch, json_object(), "metadata", "annotations");
-    set_annotation(&patch, DC_NOTE_KEPT, dc_kept_reasons[reason].name);
-    if (owner[0])
-        set_annotation(&patch, DC_NOTE_KEPT_FOR, owner);
-    if (reason == DC_KEPT_SHARED || reason == DC_KEPT_NOT_EMPTY)
-        set_annotation(&patch, DC_NOTE_PRIVATE, "false");
-    /*
-     * A static PV has no provisioner to delete it, and its reclaim policy must not change (I3).
-     */
-    if (dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY))
-        dc_retain_volume(&patch, volume);
+    dc_mark_volume_kept(&patch, volume, reason, owner);
     dc_patch(out, DC_KUBE_PV, volume, &patch);
 }

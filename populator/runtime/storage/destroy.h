@@ -65,3 +65,6 @@ void dc_set_original_policy(struct dc_kube_patch *patch, const char *policy);
 /* Retains the PV, and records why. `owner` is the "NAMESPACE/NAME" of the user's PVC, or "". */
 void dc_keep_volume(struct dc_outcome *out, const json_t *volume, enum dc_kept_reason reason,
                     const char *owner);
+/* Like dc_keep_volume(), as part of a patch that ensures that the PV has annotations. */
+void dc_mark_volume_kept(struct dc_kube_patch *patch, const json_t *volume,
+                         enum dc_kept_reason reason, const char *owner);

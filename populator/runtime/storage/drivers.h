@@ -2,8 +2,9 @@
 /*
  * runtime/storage/drivers.h - what is known about the storage of each driver.
  *
- * Zero is the safe value of every trait, and is what an unknown driver gets. To include what an
- * administrator has declared on a StorageClass, use traits.h.
+ * An unknown driver gets zero for every trait. That grants no ability, but also assumes no
+ * defect, such as `restores_lose_metadata`. To include what an administrator has declared on a
+ * StorageClass, use traits.h.
  */
 #pragma once
 #include <stdbool.h>
