@@ -149,7 +149,7 @@ static void write_user_data(void *arg)
     t->handle = sim_get_handle(t->object);
     t->data = sim_text("user data %d", (int)(t - tracked));
     check_directory(t);
-    sim_set_content_at(t->handle, t->data);
+    sim_set_content(t->object, t->data);
 }
 
 static void note_change(const struct sim_change *change)

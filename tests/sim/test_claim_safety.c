@@ -8,6 +8,7 @@
 #include "runtime/storage/kept_volume.h"
 #include "sim/claims_world.h"
 #include "sim/etcd.h"
+#include "sim/neighbours/storage.h"
 
 #define OF_DATA "source: {kind: PersistentVolumeClaim, name: data}"
 /* The name of a DataVolume's Clone: it takes its source only while nothing can write to that. */
@@ -137,6 +138,13 @@ static void await_volume_after_etcd_restore(void)
     sim_await(is_waiting_for(claim, "VolumeMayBeUsed"));
     sim_pause(&sim_provisioner, false);
     sim_await(is_bound(first));
+    /* Nothing shows what the new PV contains, so the user has to decide. */
+    sim_settle();
+    assert_false(is_bound(claim));
+    assert_true(is_waiting_for(claim, "VolumeMayBeUsed"));
+    sim_patch(claim, "{metadata: {annotations: {" DC_NOTE_RETRY ": again}}}");
+    sim_await(is_bound(claim));
+    assert_string_equal(sim_content(claim), URL "2");
 }
 
 /* The plain Clone's snapshot is of a disk in use, and ready only when the writer has left. */
@@ -276,6 +284,7 @@ static bool leave_out_socket(struct sim_call *call)
     if (!find_start(call))
         return false;
     sim_set_content_at(find_start(call)->volume->volume_handle, URL);
+    sim_record_version(URL, URL);
     content.left_out = left_out;
     status.content = &content;
     status.phase = DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED;

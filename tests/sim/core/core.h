@@ -153,3 +153,12 @@ void sim_install(void);
 /* Of neighbours/: they are in every cluster. */
 extern const struct sim_neighbour sim_collector, sim_protection;
 void sim_contents_begin(void);
+
+/* --- user_data.c --- */
+
+void sim_user_data_begin(void);
+void sim_follow_user_data(const struct sim_change *change);
+/* Records that the scenario has changed a volume's data, or has given it up with NULL. */
+void sim_expect_content(const char *handle, const char *content);
+/* Fails the run if the data of a user's PVC has been deleted or overwritten. */
+void sim_check_user_data(void);

@@ -251,6 +251,8 @@ void sim_tell_change(const struct sim_change *change)
         if (change->kind != DC_KUBE_EVENT)
             wake_actor(&state.actors[i]);
     }
+    if (state.checking)
+        sim_follow_user_data(change);
     if (state.checking && sim_run.scenario->check)
         sim_run.scenario->check(change);
 }
@@ -315,6 +317,7 @@ static void begin_run(const struct sim_scenario *scenario, struct plan plan)
     sim_wire_begin();
     sim_invariants_begin();
     sim_contents_begin();
+    sim_user_data_begin();
     choose_lags();
     add_neighbours(
         (const struct sim_neighbour *const[]){&sim_collector, &sim_protection, NULL});
@@ -348,6 +351,7 @@ static void run_once(const struct sim_scenario *scenario, struct plan plan)
         sim_check_idle();
     else
         sim_run_for(30 * SIM_SECOND);
+    sim_check_user_data();
     if (!(scenario->allows & SIM_LEFTOVERS))
         take_down();
     sim_stop_controller();

@@ -113,17 +113,21 @@ struct sim_source *sim_source(const char *url)
     return &world.sources[world.n_sources++].source;
 }
 
-static struct sim_source *find_source(const Decant__V1alpha1__Source *source)
+static const char *get_url(const Decant__V1alpha1__Source *source)
 {
     if (source->kind_case == KIND(HTTP) && source->http->single_request_url[0])
-        return sim_source(source->http->single_request_url);
+        return source->http->single_request_url;
     if (source->kind_case == KIND(HTTP))
-        return sim_source(source->http->url[0] ? source->http->url
-                                               : source->http->encrypted_url);
+        return source->http->url[0] ? source->http->url : source->http->encrypted_url;
     if (source->kind_case != KIND(REGISTRY))
-        return sim_source("blank");
+        return "blank";
     const char *image = source->registry->image; /* with options behind its name */
-    return sim_source(sim_text("%.*s", (int)strcspn(image, "?"), image));
+    return sim_text("%.*s", (int)strcspn(image, "?"), image);
+}
+
+static struct sim_source *find_source(const Decant__V1alpha1__Source *source)
+{
+    return sim_source(get_url(source));
 }
 
 /* With the words of driver/engine/source/http_response.c, by which the status of a released agent's error is known. */
@@ -361,6 +365,7 @@ static void run_fill(struct fill *f, const json_t *pod,
     } else {
         f->source = find_source(from);
         f->source->fills++;
+        sim_record_version(get_url(from), f->source->content);
         content = req->validator[0] ? req->validator : f->source->content;
     }
     if (!content)
@@ -475,6 +480,7 @@ void sim_send_upload(const char *ns, const char *name, const char *content)
 {
     const char *upload = sim_text("%s/%s", ns, name);
 
+    sim_record_version(upload, content);
     assert_true(dc_json_put(world.uploads, upload, json_string(content)));
     each_fill(f)
     {

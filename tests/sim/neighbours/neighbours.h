@@ -60,7 +60,7 @@ extern const struct sim_neighbour sim_virt_controller;
  */
 const char *sim_content(const json_t *object);
 void sim_set_content(const json_t *object, const char *content);
-/* The same by the driver's handle. Setting NULL deletes. */
+/* The same by handle, for drivers and agents, whose writes can lose data. NULL deletes. */
 const char *sim_content_at(const char *handle);
 void sim_set_content_at(const char *handle, const char *content);
 /* What the driver remembers of a volume or snapshot: the parameters of its class, and "bytes". NULL: it has not made it. */

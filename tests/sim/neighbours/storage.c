@@ -107,6 +107,7 @@ static json_t *write_data(const char *handle, const char *content, const char *k
         json_object_set(storage.locations, sim_get_location(handle), data);
     }
     sim_note("    %s holds: %s", sim_get_location(handle), content);
+    sim_record_version(sim_get_location(handle), content);
     set_text(data, "content", content);
     set_text(data, "key", key);
     return data;
@@ -147,6 +148,7 @@ const char *sim_content(const json_t *object)
 
 void sim_set_content(const json_t *object, const char *content)
 {
+    sim_expect_content(sim_get_handle(object), content);
     sim_set_content_at(sim_get_handle(object), content);
 }
 

@@ -44,3 +44,6 @@ void sim_set_work_directory(const char *handle, const char *fill_id);
 
 /* Calls back after each write or deletion in this run. */
 void sim_watch_storage(void (*changed)(void));
+
+/* Records that a URL, an Upload ("NAMESPACE/NAME") or a location has held this content. */
+void sim_record_version(const char *source, const char *content);

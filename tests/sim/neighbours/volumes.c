@@ -272,7 +272,7 @@ static void finish_deletion(void *volume)
 {
     json_object_del(operations.busy, sim_name(volume));
     if (sim_content(volume))
-        sim_set_content(volume, NULL);
+        sim_set_content_at(sim_get_handle(volume), NULL);
     if (!dc_json_is_deleting(sim_latest(volume)))
         sim_delete(volume);
     sim_set_finalizer(volume, DELETES_VOLUME, false);

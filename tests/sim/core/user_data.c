@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sim/core/user_data.c - checks in every run that users get the right data, and keep it.
+ *
+ * When the controller gives a PV to a user's PVC, its content must come from that PVC's source.
+ * Once a PVC is Bound, only the scenario may change or give up its data. These records are not in
+ * the simulated etcd, so they survive its restore.
+ */
+#include <string.h>
+
+#include "runtime/names.h"
+#include "runtime/storage/kept_volume.h"
+#include "sim/core/core.h"
+#include "sim/neighbours/neighbours.h"
+#include "sim/neighbours/storage.h"
+
+#define VOLUMES_NS "decant-volumes"
+#define POLICY     "spec.persistentVolumeReclaimPolicy"
+
+/* By the handle of a volume: {uid, name, content} of the PVC that was last bound to it. */
+static json_t *owned;
+/* The keys are "SOURCE CONTENT", for everything that a URL, Upload or location has held. */
+static json_t *versions;
+
+void sim_user_data_begin(void)
+{
+    owned = sim_keep(json_object());
+    versions = sim_keep(json_object());
+}
+
+void sim_record_version(const char *source, const char *content)
+{
+    if (content)
+        json_object_set_new(versions, sim_text("%s %s", source, content), json_true());
+}
+
+static bool has_held(const char *source, const char *content)
+{
+    return json_object_get(versions, sim_text("%s %s", source, content)) != NULL;
+}
+
+void sim_expect_content(const char *handle, const char *content)
+{
+    json_t *record = json_object_get(owned, handle);
+
+    if (record)
+        sim_put(record, "content", json_string(content));
+}
+
+/* --- The right content --- */
+
+/* Returns the URL, Upload or location that the PVC must get its data from, or NULL if unknown. */
+static const char *find_source(const json_t *claim)
+{
+    const char *ns = sim_namespace(claim), *name = dc_claim_source_name(claim);
+
+    if (strcmp(dc_claim_source_kind(claim), "Upload") == 0)
+        return sim_text("%s/%s", ns, name);
+    if (strcmp(dc_claim_source_kind(claim), "Import") == 0)
+        return dc_json_str(sim_get(DC_KUBE_IMPORT, ns, name), "spec.http.url");
+    const json_t *ref = dc_json_at(sim_get(DC_KUBE_CLONE, ns, name), "spec.source");
+    const char *other_ns = dc_json_str(ref, "namespace");
+    const json_t *origin =
+        sim_get(dc_json_text_is(ref, "kind", "VolumeSnapshot") ? DC_KUBE_SNAPSHOT : DC_KUBE_PVC,
+                other_ns ? other_ns : ns, dc_json_str(ref, "name"));
+
+    return sim_get_location(sim_get_handle(origin));
+}
+
+static void check_new_content(const json_t *volume)
+{
+    const json_t *ref = dc_json_at(volume, "spec.claimRef");
+    const json_t *claim =
+        sim_get(DC_KUBE_PVC, dc_json_str(ref, "namespace"), dc_json_str(ref, "name"));
+    const json_t *earlier = json_object_get(owned, sim_get_handle(volume));
+    const char *content = sim_content(volume);
+
+    /* After a restore of etcd, users get their own volume back, or one that they accept. */
+    if (!claim || !dc_json_text_is(ref, "uid", sim_uid(claim)) ||
+        dc_json_text_is(earlier, "uid", sim_uid(claim)) ||
+        dc_json_annotation(claim, DC_NOTE_ACCEPT_VOLUME))
+        return;
+    const char *source = find_source(claim);
+
+    sim_require(content && (source ? has_held(source, content) : content[0] != '\0'),
+                "wrong content: PVC %s gets '%s', which is not from %s", sim_name(claim),
+                content ? content : "(deleted storage)", source ? source : "its source");
+}
+
+/* --- No data lost --- */
+
+static bool is_deletion(const struct sim_change *change)
+{
+    return change->before && !dc_json_is_deleting(change->before) &&
+           (!change->after || dc_json_is_deleting(change->after));
+}
+
+static bool gives_up_data(const struct sim_change *deletion)
+{
+    const json_t *claim = deletion->before;
+    const json_t *volume = sim_get(DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
+
+    if (strcmp(deletion->by, "test") == 0)
+        return !dc_volume_is_retained(volume) ||
+               sim_count(DC_KUBE_WORKLOADRESTORE, sim_namespace(claim)) > 0;
+    /* The controller may delete the PVCs that it manages, and those that a restore replaces. */
+    return strcmp(deletion->by, "controller") != 0 ||
+           dc_json_at(claim, "metadata.ownerReferences") ||
+           dc_json_label(claim, DC_LABEL_TEMPORARY) ||
+           dc_json_label(claim, "cdi.kubevirt.io/dataImportCron") ||
+           sim_count(DC_KUBE_WORKLOADRESTORE, sim_namespace(claim)) > 0;
+}
+
+static void follow_claim(const struct sim_change *change)
+{
+    const json_t *claim = change->after ? change->after : change->before;
+    const char *handle = sim_get_handle(claim);
+
+    if (!handle || strcmp(sim_namespace(claim), VOLUMES_NS) == 0)
+        return;
+    const bool is_owner =
+        dc_json_text_is(json_object_get(owned, handle), "uid", sim_uid(claim));
+
+    if (is_owner && is_deletion(change) && gives_up_data(change))
+        sim_expect_content(handle, NULL);
+    if (!is_owner && dc_json_text_is(change->after, "status.phase", "Bound") &&
+        !dc_json_is_deleting(claim))
+        json_object_set_new(owned, handle,
+                            json_pack("{ss ss ss*}", "uid", sim_uid(claim), "name",
+                                      sim_name(claim), "content", sim_content_at(handle)));
+}
+
+static void follow_volume(const struct sim_change *change)
+{
+    const json_t *before = change->before, *after = change->after;
+
+    if (strcmp(change->by, "controller") == 0 &&
+        dc_json_text_is(before, "spec.claimRef.namespace", VOLUMES_NS) &&
+        dc_json_at(after, "spec.claimRef") &&
+        !dc_json_text_is(after, "spec.claimRef.namespace", VOLUMES_NS))
+        check_new_content(after);
+    /* An administrator frees the PV. */
+    if (strcmp(change->by, "test") == 0 &&
+        (is_deletion(change) ||
+         (dc_volume_is_retained(before) && dc_json_text_is(after, POLICY, "Delete"))))
+        sim_expect_content(sim_get_handle(before), NULL);
+}
+
+void sim_follow_user_data(const struct sim_change *change)
+{
+    if (change->kind == DC_KUBE_PVC)
+        follow_claim(change);
+    else if (change->kind == DC_KUBE_PV && change->before)
+        follow_volume(change);
+}
+
+void sim_check_user_data(void)
+{
+    const char *handle;
+    json_t *record;
+
+    json_object_foreach (owned, handle, record) {
+        const char *expected = dc_json_text_or_empty(record, "content"),
+                   *content = sim_content_at(handle);
+
+        sim_require(!expected[0] || (content && strcmp(content, expected) == 0),
+                    "data lost: PVC %s had '%s' in %s, which now has '%s'",
+                    dc_json_str(record, "name"), expected, handle,
+                    content ? content : "(deleted storage)");
+    }
+}
