@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_test(unit files SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_base)
 target_link_options(test_files PRIVATE -Wl,--wrap=openat)
-foreach(module backoff buf checksum_list claim_size clock crc digest err json log safe_name num opts pasted retention stage time_zone visible)
+foreach(module backoff buf checksum_list claim_size clock crc digest err json log safe_name num opts pasted permit retention stage time_zone visible)
     decant_test(unit ${module} LINK decant_base)
 endforeach()
 decant_test(unit memory SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_base)

@@ -81,6 +81,17 @@ void observe_put(struct observe_world *w, enum dc_kube_kind kind, const char *te
     observe_set(w, kind, object);
 }
 
+void observe_merge(struct observe_world *w, enum dc_kube_kind kind, const char *ns,
+                   const char *name, const char *text)
+{
+    DC_AUTO(dc_view_close) struct dc_view fresh = dc_quiet_view(w->view);
+    dc_autojson json_t *object = json_deep_copy(dc_view_get(&fresh, kind, ns, name));
+    dc_autojson json_t *change = observe_parse(text);
+
+    assert_int_equal(json_object_update_recursive(object, change), 0);
+    observe_set(w, kind, object);
+}
+
 void observe_drop(struct observe_world *w, enum dc_kube_kind kind, const json_t *object)
 {
     view_drop(w->view, kind, dc_json_str(object, "metadata.namespace"), dc_name(object));

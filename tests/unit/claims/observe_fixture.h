@@ -43,6 +43,9 @@ json_t *observe_parse(const char *text);
 /* They replace the object of that name. */
 void observe_put(struct observe_world *w, enum dc_kube_kind kind, const char *text);
 void observe_set(struct observe_world *w, enum dc_kube_kind kind, const json_t *object);
+/* Merges JSON, with ' for ", into an existing object. */
+void observe_merge(struct observe_world *w, enum dc_kube_kind kind, const char *ns,
+                   const char *name, const char *text);
 void observe_drop(struct observe_world *w, enum dc_kube_kind kind, const json_t *object);
 /* An Event that says why the object with this UID waits. */
 void observe_problem(struct observe_world *w, const char *uid, const char *message);
@@ -53,3 +56,11 @@ int observe_teardown(void **state);
 void observed_fill(struct observe_world *w); /* with all of the objects above */
 void observe_select(struct observe_world *w, const char *uid);
 void observe_entry(struct observe_world *w, struct dc_observation *s);
+
+/* These change the objects of observed_fill() in the world `w`. */
+#define EDIT_VOLUME(json)           observe_merge(w, DC_KUBE_PV, NULL, "v", json)
+#define EDIT_TEMPORARY(json)        observe_merge(w, DC_KUBE_PVC, "hidden", "prime-u-1", json)
+#define EDIT_CLASS(json)            observe_merge(w, DC_KUBE_STORAGECLASS, NULL, "fast", json)
+#define WITH_ANNOTATION(key, value) "{'metadata':{'annotations':{'" key "':'" value "'}}}"
+#define WITH_LABEL(key, value)      "{'metadata':{'labels':{'" key "':'" value "'}}}"
+#define WITH_DELETION               "{'metadata':{'deletionTimestamp':'2026-01-01T00:00:00Z'}}"

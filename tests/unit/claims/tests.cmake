@@ -11,9 +11,14 @@ decant_test(unit claims_entry SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/fault.c LI
 target_link_options(test_claims_entry PRIVATE -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
 
 foreach(module claims_made_from claims_new_volume claims_observe claims_observe_nodes claims_placement claims_device_clone
-        claims_worker claims_observe_worker claims_direct_mode claims_clone claims_choose_node claims_probe)
+        claims_worker claims_observe_worker claims_direct_mode claims_clone claims_choose_node claims_probe
+        claims_handovers claims_rebind_check claims_safety_facts)
     decant_test(unit ${module} LINK decant_claims
         SOURCES ${CMAKE_CURRENT_LIST_DIR}/observe_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c)
+endforeach()
+foreach(function dc_work_next dc_work_state dc_work_key dc_work_runtime dc_wake_topic dc_agents_take_turn
+        dc_call_agent dc_agent_answer dc_agents_notify)
+    target_link_options(test_claims_handovers PRIVATE -Wl,--wrap=${function})
 endforeach()
 decant_test(unit claims_grants LINK decant_claims
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c)

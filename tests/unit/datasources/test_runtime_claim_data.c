@@ -25,6 +25,10 @@
 #define FROM(source) NOTE(DC_NOTE_POPULATED_FROM, "n/" source)
 #define RESTORED     NOTE(DC_NOTE_CDI_POPULATED_FOR, "d")
 
+#define WITH_SPEC(spec)                                            \
+    "{\"metadata\":{\"annotations\":{" CHOSEN "}},\"spec\":{" spec \
+    "},\"status\":{\"phase\":\"Bound\"}}"
+
 static void proofs(void **state)
 {
     static const struct {
@@ -43,8 +47,15 @@ static void proofs(void **state)
         {"a source of CDI without CSI", OF_CDI(CHOSEN), VOLUME("c", ""), DC_DATA_MISSING},
         {"... populated by CDI", OF_CDI(CHOSEN "," NOTE(DC_NOTE_CDI_POD_PHASE, "Succeeded")),
          VOLUME("c", ""), DC_DATA_THERE},
+        {"... cloned by CDI", OF_CDI(CHOSEN "," NOTE(DC_NOTE_CDI_CLONE_PHASE, "Succeeded")),
+         VOLUME("c", ""), DC_DATA_THERE},
+        {"... unfinished by CDI", OF_CDI(CHOSEN "," NOTE(DC_NOTE_CDI_POD_PHASE, "Running")),
+         VOLUME("c", ""), DC_DATA_MISSING},
+        {"... restored", OF_CDI(CHOSEN "," RESTORED), VOLUME("c", ""), DC_DATA_THERE},
         {"... with CSI", OF_CDI(CHOSEN), "{\"spec\":{\"csi\":{},\"claimRef\":{\"uid\":\"c\"}}}",
          DC_DATA_THERE},
+        {"no source", WITH_SPEC(""), NULL, DC_DATA_THERE},
+        {"a selector", WITH_SPEC("\"dataSourceRef\":{},\"selector\":{}"), NULL, DC_DATA_THERE},
         {"filled", OURS(CHOSEN), VOLUME("c", FROM("i")), DC_DATA_THERE},
         {"the volume is not seen yet", OURS(CHOSEN), NULL, DC_DATA_AWAITED},
         {"... or still as the hidden claim's", OURS(CHOSEN), VOLUME("hidden", ""),
@@ -76,6 +87,9 @@ static void proofs(void **state)
             rows[i].volume ? json_loads(rows[i].volume, 0, NULL) : NULL;
 
         assert_true(!claim == !rows[i].claim && !volume == !rows[i].volume);
+        /* A caller that is told to read no PV must get the same result without it. */
+        if (!dc_claim_proving_volume(claim))
+            assert_int_equal(dc_claim_data_of(claim, NULL), rows[i].data);
         if (dc_claim_data_of(claim, volume) != rows[i].data)
             fail_msg("%s: %d", rows[i].rule, (int)dc_claim_data_of(claim, volume));
     }

@@ -1,107 +1,214 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/storage/destroy.c: nothing is destroyed unless the evidence fits the object. */
+/* runtime/storage/destroy.c: nothing is destroyed without evidence or a permit for it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 
 #include "base/num.h"
+#include "runtime/cache_names.h"
+#include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
+#include "runtime/storage/private_storage.h"
 
-#define OURS "decant-volumes"
+#define POLICY "persistentVolumeReclaimPolicy"
+#define IN(ns, more) \
+    "{'metadata':{'uid':'x','resourceVersion':'7','namespace':'" ns "'" more "}}"
+#define LABEL(key, value) ",'labels':{'" key "':'" value "'}"
+#define OWNER(uid)        ",'ownerReferences':[{'uid':'" uid "'}]"
+#define BOUND_TO(ref, ns) \
+    "{'metadata':{'uid':'x','resourceVersion':'7'},'spec':{'" ref "':{'namespace':'" ns "'}}}"
+#define PV(metadata)                                        \
+    "{'metadata':{'uid':'pv'" metadata "},'spec':{'" POLICY \
+    "':'Recycle','claimRef':{'uid':'x'}}}"
+#define ANNOTATED(key, value) ",'annotations':{'" key "':'" value "'}"
+#define PROVISIONED           ANNOTATED(DC_NOTE_PROVISIONED_BY, "driver")
 
-static json_t *make_claim(const char *ns, const char *uid, const char *volume)
+static json_t *parse(const char *text)
 {
-    return json_pack("{s{ss ss ss} s{ss*}}", "metadata", "namespace", ns, "name", "disk", "uid",
-                     uid, "spec", "volumeName", volume);
+    dc_autofree char *copy = strdup(text);
+
+    for (char *quote = copy; (quote = strchr(quote, '\''));)
+        *quote = '"';
+    json_t *object = json_loads(copy, 0, NULL);
+
+    assert_non_null(object);
+    return object;
 }
 
-static json_t *make_volume(const json_t *claim, const char *policy)
+/* Compares a patch with "OP:FIELD=VALUE ...", where FIELD is the last word of the path. */
+static void expect_patch(const json_t *ops, const char *expected)
 {
-    return json_pack("{s{ss} s{ss sO}}", "metadata", "name", "pv", "spec",
-                     "persistentVolumeReclaimPolicy", policy, "claimRef",
-                     json_object_get(claim, "metadata"));
+    char text[512] = "";
+    const json_t *op;
+    size_t i;
+
+    json_array_foreach (ops, i, op) {
+        const char *field = strrchr(dc_json_str(op, "path"), '/') + 1,
+                   *escape = strstr(field, "~1");
+
+        if (!dc_json_text_is(op, "path", "/metadata/uid"))
+            (void)snprintf(text + strlen(text), sizeof text - strlen(text), "%s%s:%s=%s",
+                           text[0] ? " " : "", dc_json_str(op, "op"),
+                           escape ? escape + 2 : field, dc_json_text_or_empty(op, "value"));
+    }
+    assert_string_equal(text, expected);
 }
 
-static bool sets_policy(const json_t *volume, const char *policy, struct dc_evidence evidence)
+static void evidence_must_identify_the_object(void **state)
 {
-    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
-
-    dc_set_reclaim_policy(&patch, volume, policy, evidence);
-    return json_array_size(patch.ops) > 0;
-}
-
-static void evidence_must_fit_the_volume(void **state)
-{
-    dc_autojson json_t *temporary = make_claim(OURS, "1", "pv");
-    dc_autojson json_t *successor = make_claim(OURS, "2", NULL);
-    dc_autojson json_t *bound = make_claim("shop", "3", "pv");
-    dc_autojson json_t *pending = make_claim("shop", "4", NULL);
-    dc_autojson json_t *foreign = make_claim("bank", "5", NULL);
+    static const struct dc_runtime_config config = {.volumes_ns = "ours"};
+    const struct dc_view view = {.config = &config};
+    dc_autojson json_t *order = parse("{'metadata':{'namespace':'shop','uid':'o'}}");
     const struct {
-        const json_t *holder;
+        const char *object;
         struct dc_evidence evidence;
         bool fits;
-    } cases[] = {
-        {temporary, {DC_NO_EVIDENCE, temporary, OURS}, false},
-        {temporary, {DC_UNUSED_VOLUME, temporary, OURS}, true},
-        {temporary, {DC_UNUSED_VOLUME, successor, OURS}, false},
-        {temporary, {DC_UNUSED_VOLUME, NULL, OURS}, false},
-        {bound, {DC_UNUSED_VOLUME, temporary, OURS}, false},
-        {bound, {DC_UNUSED_VOLUME, bound, OURS}, false},
-        {pending, {DC_NEVER_BOUND, pending, NULL}, true},
-        {bound, {DC_NEVER_BOUND, bound, NULL}, false},
-        {bound, {DC_NEVER_BOUND, pending, NULL}, false},
-        {temporary, {DC_WORKING_COPY, NULL, OURS}, true},
-        {bound, {DC_WORKING_COPY, NULL, OURS}, false},
-        {bound, {DC_OWNED_COPY, bound, NULL}, false},
-        {bound, {DC_USER_ORDER, pending, NULL}, true},
-        {bound, {DC_USER_ORDER, foreign, NULL}, false},
-        {bound, {DC_USER_ORDER, NULL, NULL}, false},
+    } rows[] = {
+        {IN("ours", ""), {0}, false},
+        {IN("ours", OWNER("x")), {.ns = "ours", .uid = "x"}, false},
+        {IN("ours", LABEL(DC_LABEL_CLAIM_UID, "o")), dc_working_copy(&view, "o"), true},
+        {IN("ours", LABEL(DC_LABEL_EXPORT_UID, "o")), dc_working_copy(&view, "o"), true},
+        {IN("ours", OWNER("o")), dc_working_copy(&view, "o"), true},
+        {IN("ours", LABEL(DC_LABEL_CLAIM_UID, "p")), dc_working_copy(&view, "o"), false},
+        {IN("shop", LABEL(DC_LABEL_CLAIM_UID, "o")), dc_working_copy(&view, "o"), false},
+        {IN("ours", OWNER("o")), dc_working_copy(&view, NULL), false},
+        {IN("ours", LABEL(DC_LABEL_MANAGED_BY, DC_CONTROLLER)), dc_managed_copy(&view), true},
+        {IN("shop", LABEL(DC_LABEL_MANAGED_BY, DC_CONTROLLER)), dc_managed_copy(&view), false},
+        {IN("ours", ""), dc_managed_copy(&view), false},
+        {IN("shop", OWNER("o")), dc_owned_copy(order), true},
+        {IN("shop", OWNER("p") LABEL(DC_LABEL_CLAIM_UID, "o")), dc_owned_copy(order), false},
+        {IN("bank", OWNER("o")), dc_owned_copy(order), false},
+        {IN("shop", ""), dc_user_order(order, "x"), true},
+        {IN("shop", ""), dc_user_order(order, "y"), false},
+        {IN("shop", ""), dc_user_order(order, NULL), false},
+        {IN("bank", ""), dc_user_order(order, "x"), false},
+        {IN("", ""), dc_user_order(NULL, "x"), false},
+        {BOUND_TO("claimRef", "shop"), dc_user_order(order, "x"), true},
+        {BOUND_TO("claimRef", "bank"), dc_user_order(order, "x"), false},
+        {BOUND_TO("volumeSnapshotRef", "shop"), dc_user_order(order, "x"), true},
+        {IN("shop", LABEL("of", "daily")), dc_retention(order, "of", "daily"), true},
+        {IN("shop", LABEL("of", "weekly")), dc_retention(order, "of", "daily"), false},
+        {IN("bank", LABEL("of", "daily")), dc_retention(order, "of", "daily"), false},
     };
 
     (void)state;
-    for (size_t i = 0; i < DC_LEN(cases); i++) {
-        const struct dc_evidence evidence = cases[i].evidence;
-        dc_autojson json_t *volume = make_volume(cases[i].holder, "Delete");
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *object = parse(rows[i].object);
         DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
-        struct dc_err err = {0};
 
-        dc_destroy(&out, DC_KUBE_PV, volume, evidence);
-        dc_destroy_unchanged(&out, DC_KUBE_PV, volume, evidence);
-        dc_destroy_claim(&out, cases[i].holder, volume, evidence);
-        if (out.n_requests != (cases[i].fits ? 3 : 0))
-            fail_msg("case %zu: %zu deletions", i, out.n_requests);
-        assert_int_equal(out.failure.kind, cases[i].fits ? DC_OK : DC_PRECONDITION);
-        assert_int_equal(sets_policy(volume, "Delete", evidence), cases[i].fits);
-        assert_true(sets_policy(volume, "Retain", evidence));
-        assert_int_equal(dc_check_unused(volume, evidence, &err) == 0,
-                         cases[i].fits && evidence.ground == DC_UNUSED_VOLUME);
+        dc_destroy(&out, DC_KUBE_PVC, object, rows[i].evidence);
+        dc_destroy_unchanged(&out, DC_KUBE_PVC, object, rows[i].evidence);
+        if (out.n_requests != (rows[i].fits ? 2 : 0))
+            fail_msg("row %zu: %zu deletions", i, out.n_requests);
+        assert_int_equal(out.failure.kind, rows[i].fits ? DC_OK : DC_PRECONDITION);
+        if (rows[i].fits) {
+            assert_string_equal(out.requests[0].uid, "x");
+            assert_string_equal(out.requests[1].resource_version, "7");
+        } else {
+            assert_string_equal(out.failure.msg,
+                                " is left alone, because it may contain a user's data");
+        }
     }
 }
 
-static void kept_volume_survives_its_pvc(void **state)
+static void a_permit_grants_only_its_rights_on_its_volume(void **state)
 {
-    dc_autojson json_t *claim = make_claim(OURS, "1", "pv");
-    dc_autojson json_t *volume = make_volume(claim, "Retain");
-    DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
+    dc_autojson json_t *claim = parse(IN("ours", ""));
+    dc_autojson json_t *volume = parse(PV(PROVISIONED));
 
     (void)state;
-    assert_true(dc_json_put(json_object_get(volume, "metadata"), "annotations",
-                            json_pack("{ss}", DC_NOTE_KEPT, "MaybeUsed")));
-    assert_false(
-        sets_policy(volume, "Delete", (struct dc_evidence){DC_UNUSED_VOLUME, claim, OURS}));
-    dc_destroy_claim(&out, claim, volume, dc_evidence(DC_NO_EVIDENCE, NULL));
-    assert_int_equal(out.n_requests, 1);
+    for (unsigned bits = 0; bits < 32; bits++) {
+        const bool fits = bits & 16;
+        const struct dc_permit p = {
+            fits ? "pv" : "other", bits & 1, bits & 2, bits & 4, bits & 8, DC_KEPT_STATIC};
+        DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
+        DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
+
+        assert_int_equal(dc_check_may_write(volume, p, &(struct dc_err){0}) == 0,
+                         fits && p.may_write);
+        assert_int_equal(dc_check_may_bind(volume, p, &(struct dc_err){0}) == 0,
+                         fits && p.may_bind);
+        assert_int_equal(dc_allow_deletion(&patch, volume, p), fits && p.may_delete);
+        expect_patch(patch.ops, fits && p.may_delete ? "replace:" POLICY "=Delete" : "");
+        dc_destroy_claim(&out, claim, volume, p);
+        assert_int_equal(out.n_requests, 1);
+        assert_int_equal(out.requests[0].verb == DC_KUBE_DELETE, fits && p.may_release);
+    }
+}
+
+static void a_refused_release_is_recorded_on_the_volume(void **state)
+{
+    /* Without a patch, the PVC is deleted. */
+    static const struct {
+        const char *claim, *volume;
+        enum dc_kept_reason reason;
+        const char *patch;
+    } rows[] = {
+        {IN("ours", ANNOTATED(DC_NOTE_CLAIM, "shop/db")), PV(PROVISIONED), DC_KEPT_MAYBE_USED,
+         "test:uid=x add:kept-because=MaybeUsed add:kept-for=shop/db "
+         "add:reclaim-policy=Recycle replace:" POLICY "=Retain"},
+        {IN("ours", ""), PV(""), DC_KEPT_SHARED,
+         "test:uid=x add:annotations= add:kept-because=SharedStorage "
+         "add:private-storage=false"},
+        {IN("ours", ANNOTATED(DC_NOTE_CLAIM, "/")), PV(ANNOTATED("a", "b")), DC_KEPT_NOT_EMPTY,
+         "test:uid=x add:kept-because=NotEmpty add:kept-for=/ add:private-storage=false"},
+        {IN("ours", ""), PV(ANNOTATED(DC_NOTE_KEPT, "MaybeUsed")), DC_KEPT_MAYBE_USED, NULL},
+        {"{'metadata':{'uid':'y','resourceVersion':'7'}}", PV(""), DC_KEPT_MAYBE_USED, NULL},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *claim = parse(rows[i].claim);
+        dc_autojson json_t *volume = parse(rows[i].volume);
+        DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
+
+        dc_destroy_claim(&out, claim, volume,
+                         (struct dc_permit){.uid = "pv", .keep_reason = rows[i].reason});
+        assert_int_equal(out.n_requests, 1);
+        assert_int_equal(out.requests[0].verb == DC_KUBE_DELETE, !rows[i].patch);
+        if (rows[i].patch)
+            expect_patch(out.requests[0].body, rows[i].patch);
+        else
+            assert_string_equal(out.requests[0].resource_version, "7");
+    }
+}
+
+#define EXPECT_PATCH(metadata, call, expected)                                    \
+    do {                                                                          \
+        DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch(); \
+        dc_autojson json_t *pv = parse(PV(metadata));                             \
+        (void)call;                                                               \
+        expect_patch(patch.ops, expected);                                        \
+    } while (0)
+
+static void the_original_policy_survives(void **state)
+{
+    const struct dc_permit permit = {.uid = "pv", .may_delete = true};
+
+    (void)state;
+    EXPECT_PATCH(ANNOTATED(DC_NOTE_KEPT, "MaybeUsed"), dc_allow_deletion(&patch, pv, permit),
+                 "");
+    EXPECT_PATCH(ANNOTATED(DC_NOTE_RECLAIM_POLICY, "Delete"), dc_retain_volume(&patch, pv),
+                 "replace:" POLICY "=Retain");
+    EXPECT_PATCH(ANNOTATED(DC_NOTE_RECLAIM_POLICY, "Retain"),
+                 dc_restore_reclaim_policy(&patch, pv),
+                 "replace:" POLICY "=Retain remove:reclaim-policy=");
+    EXPECT_PATCH(ANNOTATED(DC_NOTE_KEPT, "MaybeUsed"), dc_restore_reclaim_policy(&patch, pv),
+                 "remove:kept-because=");
+    EXPECT_PATCH("", dc_set_original_policy(&patch, "Delete"), "replace:" POLICY "=Delete");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(evidence_must_fit_the_volume),
-        cmocka_unit_test(kept_volume_survives_its_pvc),
+        cmocka_unit_test(evidence_must_identify_the_object),
+        cmocka_unit_test(a_permit_grants_only_its_rights_on_its_volume),
+        cmocka_unit_test(a_refused_release_is_recorded_on_the_volume),
+        cmocka_unit_test(the_original_policy_survives),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -24,6 +24,12 @@ static void parameters_decide(void **state)
         {NFS, "share", "/export", false, true},
         {NFS, "subDir", "", false, true},
         {NFS, "subDir", "all", true, false},
+        {NFS, "subDir", "a", true, false},
+        {NFS, "subDir", "${pv.metadata.name", true, false},
+        {NFS, "pathPattern", "${.PV.name}", false, true},
+        {NFS, "pathPattern", "{{ .PVName }}", false, true},
+        {NFS, "containerName", "all", false, true},
+        {"csi.example.org", "subDir", "all", true, false},
         {NFS, "subdir", "${pvc.metadata.namespace}", true, false},
         {NFS, "subDir", "${pvc.metadata.namespace}/${pvc.metadata.name}", false, true},
         {"smb.csi.k8s.io", "subDir", "x-${pv.metadata.name}", false, true},
@@ -71,12 +77,52 @@ static void other_proofs(void **state)
     assert_false(dc_volume_is_private(plain, later_class, false));
     assert_false(dc_volume_is_private(block, no, true));
     assert_false(dc_volume_is_private(no, yes, true));
+    assert_true(dc_volume_is_private(yes, NULL, false));
+    assert_true(dc_volume_is_private(plain, later_class, true));
+    assert_true(dc_class_is_private(yes, false));
+    /* An administrator's annotation overrides the parameters and the age of a class. */
+    assert_int_equal(json_object_update_recursive(later_class, yes), 0);
+    assert_true(dc_json_put(later_class, "parameters", json_pack("{ss}", "subDir", "all")));
+    assert_true(dc_volume_is_private(plain, later_class, false));
+}
+
+static void directories_can_collide_by_name_or_namespace(void **state)
+{
+    static const struct {
+        const char *driver, *key, *value, *other_key, *other_value;
+        bool named_after_claim, mixes_namespaces;
+    } cases[] = {
+        {NFS, "subDir", "all", "a", "", false, true},
+        {NFS, "subDir", "all", "tag", "${pvc.namespace}", false, true},
+        {NFS, "subDir", "${pvc.metadata.namespace}", "a", "", false, false},
+        {"kubernetes.io/no-provisioner", "subDir", "${pvc.metadata.namespace}", "a", "", false,
+         true},
+        {NFS, "subDir", "${pvc.metadata.name}", "a", "", true, false},
+        {NFS, "subDir", "${pvc.metadata.name}-${pv.metadata.name}", "a", "", false, false},
+        {"efs.csi.aws.com", "subPathPattern", "all", "ensureUniqueDirectory", "false", false,
+         true},
+        {"efs.csi.aws.com", "subPathPattern", "all", "ensureUniqueDirectory", "true", false,
+         false},
+        {NFS, "subPathPattern", "all", "ensureUniqueDirectory", "false", false, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        json_auto_t *class =
+            json_pack("{ss s{ss ss}}", "provisioner", cases[i].driver, "parameters",
+                      cases[i].key, cases[i].value, cases[i].other_key, cases[i].other_value);
+
+        if (dc_class_names_storage_after_claim(class) != cases[i].named_after_claim ||
+            dc_class_mixes_namespaces(class) != cases[i].mixes_namespaces)
+            fail_msg("case %zu", i);
+    }
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(parameters_decide),
-                                       cmocka_unit_test(other_proofs)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(parameters_decide), cmocka_unit_test(other_proofs),
+        cmocka_unit_test(directories_can_collide_by_name_or_namespace)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The facts about fencing, routes and PVs that the plan's safety rules rely on. */
+#include "agents/new_volume.h"
+#include "observe/route_record.h"
+#include "observe/writer.h"
+#include "observe_fixture.h"
+#include "runtime/storage/kept_volume.h"
+#include "runtime/storage/private_storage.h"
+#include "runtime/storage/traits.h"
+
+/* Changes a new world, observes it, and checks the facts `o`. */
+#define EXPECT(condition, ...)                     \
+    do {                                           \
+        struct dc_observation s;                   \
+        const struct dc_observed *o = &s.observed; \
+        void *world;                               \
+        observe_setup(&world);                     \
+        struct observe_world *w = world;           \
+        observed_fill(w);                          \
+        __VA_ARGS__;                               \
+        observe_entry(w, &s);                      \
+        assert_true(condition);                    \
+        observe_teardown(&world);                  \
+    } while (0)
+#define RECORD(key, value) EDIT_TEMPORARY(WITH_ANNOTATION(key, value))
+#define TAINT(key)                                 \
+    observe_merge(w, DC_KUBE_NODE, NULL, "node-1", \
+                  "{'spec':{'taints':[{'key':'node.kubernetes.io/" key "'}]}}")
+#define NODE_DELETED view_drop(w->view, DC_KUBE_NODE, NULL, "node-1")
+#define ATTACHES \
+    observe_merge(w, DC_KUBE_CSIDRIVER, NULL, "csi.example", "{'spec':{'attachRequired':true}}")
+#define DETACH_FENCES EDIT_CLASS(WITH_ANNOTATION(DC_NOTE_DETACH_STOPS_WRITES, "true"))
+#define BY_POD        RECORD(DC_NOTE_MODE, "worker")
+#define POD_RAN       BY_POD, RECORD(DC_NOTE_WRITER_NODE, "node-1")
+
+static void a_lost_writer_is_fenced_only_by_an_exclusive_disk(void **state)
+{
+    (void)state;
+    EXPECT(!o->writer.lost, TAINT("unreachable"));
+    EXPECT(o->writer.lost, TAINT("out-of-service"));
+    EXPECT(!o->writer.lost, POD_RAN);
+    EXPECT(o->writer.lost, POD_RAN, TAINT("unreachable"));
+    EXPECT(!o->writer.lost, BY_POD, TAINT("unreachable"));
+    EXPECT(o->writer.lost, BY_POD, RECORD(DC_NOTE_WRITER_NODE, "deleted-node"));
+    EXPECT(!o->writer.lost, BY_POD, RECORD(DC_NOTE_WRITER_NODE, ""), NODE_DELETED);
+    EXPECT(o->writer.can_be_fenced, NODE_DELETED, ATTACHES, DETACH_FENCES);
+    EXPECT(!o->writer.can_be_fenced, ATTACHES, DETACH_FENCES);
+    EXPECT(!o->writer.can_be_fenced, NODE_DELETED, ATTACHES);
+    EXPECT(!o->writer.can_be_fenced, NODE_DELETED, DETACH_FENCES);
+    EXPECT(!o->writer.can_be_fenced, NODE_DELETED, ATTACHES, DETACH_FENCES,
+           EDIT_VOLUME("{'spec':{'accessModes':['ReadWriteOnce','ReadWriteMany']}}"));
+}
+
+static void put_worker(struct observe_world *w, const char *phase, const char *container_state)
+{
+    view_put_text(w->view, DC_KUBE_POD,
+                  "{'metadata':{'namespace':'hidden','name':'prime-u-1','labels':{'app."
+                  "kubernetes.io/name':'decant-worker','" DC_LABEL_MANAGED_BY
+                  "':'" DC_CONTROLLER "','" DC_LABEL_CLAIM_UID
+                  "':'u-1','" DC_LABEL_HIDDEN_CLAIM_UID
+                  "':'p-1'}},'spec':{'nodeName':'node-1','containers':[{'name':'worker','ports'"
+                  ":[{'name':'fills','containerPort':7000}]}]},'status':{'phase':'%s','podIP':'"
+                  "10.0.0.2','containerStatuses':[{'name':'worker','state':{'%s':{}}}]}}",
+                  phase, container_state);
+}
+
+#define FILL(status, uid, generation) \
+    dc_fill_renew(&w->e->fill, uid, generation), w->e->fill.state = DC_FILL_##status
+
+static void only_current_reports_count(void **state)
+{
+    (void)state;
+    EXPECT(o->writer.exited, POD_RAN, put_worker(w, "Failed", "terminated"));
+    EXPECT(!o->writer.exited, POD_RAN, put_worker(w, "Failed", "running"));
+    EXPECT(!o->writer.exited, POD_RAN, put_worker(w, "Running", "terminated"));
+    EXPECT(o->writer.unrecorded, BY_POD, put_worker(w, "Running", "running"));
+    EXPECT(!o->writer.unrecorded, POD_RAN, put_worker(w, "Running", "running"));
+    EXPECT(o->writer.given_up, RECORD(DC_NOTE_GIVEN_UP, "true"));
+    EXPECT(o->fill.state == DC_FILL_SUCCEEDED, FILL(SUCCEEDED, "p-1", 3));
+    EXPECT(o->fill.state == DC_FILL_UNKNOWN, FILL(SUCCEEDED, "p-1", 2));
+    EXPECT(o->fill.state == DC_FILL_UNKNOWN, FILL(SUCCEEDED, "p-0", 3));
+    EXPECT(!o->writer.nothing_stored && !o->writer.unreachable, FILL(FAILED, "p-1", 3));
+    EXPECT(!o->writer.nothing_stored, FILL(FAILED, "p-1", 3),
+           RECORD(DC_NOTE_EMPTY_BEFORE, "2"));
+    EXPECT(o->writer.nothing_stored, FILL(FAILED, "p-1", 3), RECORD(DC_NOTE_EMPTY_BEFORE, "3"));
+    EXPECT(o->writer.nothing_stored, FILL(FAILED, "p-1", 1), RECORD(DC_NOTE_GENERATION, "1"));
+}
+
+#define ROUTE(s, w, st)                                                                    \
+    (o->hidden.route.supply == DC_SUPPLY_##s && o->hidden.route.writer == DC_WRITER_##w && \
+     o->hidden.route.storage == DC_STORAGE_##st)
+#define FILESYSTEM EDIT_VOLUME("{'spec':{'volumeMode':'Filesystem'}}")
+
+static void storage_is_private_only_on_evidence(void **state)
+{
+    (void)state;
+    EXPECT(ROUTE(PROXY, TWO_WORKERS, SHARED), RECORD(DC_NOTE_ROUTE, "proxy/workers/shared"));
+    EXPECT(ROUTE(DEFERRED, WORKER, UNKNOWN), RECORD(DC_NOTE_ROUTE, "deferred/worker/unknown"));
+    EXPECT(ROUTE(PROVISIONED, DRIVER, SHARED),
+           RECORD(DC_NOTE_ROUTE, "provisioned/driver/private"),
+           EDIT_CLASS("{'parameters':{'subDir':'all'}}"),
+           EDIT_TEMPORARY("{'spec':{'storageClassName':'fast'}}"));
+    EXPECT(ROUTE(SPARE, NONE, UNKNOWN), RECORD(DC_NOTE_ROUTE, "spare/none/private"),
+           EDIT_VOLUME(WITH_ANNOTATION(DC_NOTE_PRIVATE, "false")));
+    EXPECT(ROUTE(PROVISIONED, AGENT, PRIVATE), RECORD(DC_NOTE_ROUTE, "unknown/worker/shared"));
+    EXPECT(ROUTE(PROVISIONED, AGENT, PRIVATE), RECORD(DC_NOTE_ROUTE, "proxy/unknown/shared"));
+    EXPECT(ROUTE(PROVISIONED, AGENT, UNKNOWN), RECORD(DC_NOTE_ROUTE, "proxy/none/private"),
+           FILESYSTEM);
+    EXPECT(ROUTE(STATIC, AGENT, UNKNOWN), RECORD(DC_NOTE_STATIC, "true"),
+           EDIT_VOLUME(WITH_LABEL(DC_LABEL_FILLABLE, "true")));
+    EXPECT(ROUTE(PROXY, AGENT, SHARED), RECORD(DC_NOTE_MADE_IN, "ns"), FILESYSTEM,
+           view_drop(w->view, DC_KUBE_STORAGECLASS, NULL, "fast"));
+    EXPECT(o->class.storage == DC_STORAGE_PRIVATE, (void)0);
+    EXPECT(o->class.storage == DC_STORAGE_UNKNOWN,
+           EDIT_CLASS("{'provisioner':'kubernetes.io/no-provisioner'}"));
+    EXPECT(o->class.storage == DC_STORAGE_UNKNOWN,
+           observe_merge(w, DC_KUBE_PVC, "ns", "disk", "{'spec':{'volumeMode':'Filesystem'}}"));
+}
+
+static void a_volume_is_ours_and_populated_only_on_evidence(void **state)
+{
+    (void)state;
+    EXPECT(!o->volume.foreign && !o->volume.kept && !o->volume.retain && !o->volume.populated,
+           (void)0);
+    EXPECT(!o->hidden.ours, EDIT_TEMPORARY(WITH_LABEL(DC_LABEL_CLAIM_UID, "u-2")));
+    EXPECT(o->volume.foreign, EDIT_VOLUME(WITH_ANNOTATION(DC_NOTE_BOUND_BY_CONTROLLER, "yes")));
+    EXPECT(o->volume.foreign, RECORD(DC_NOTE_STATIC, "true"));
+    EXPECT(o->volume.kept, EDIT_VOLUME(WITH_ANNOTATION(DC_NOTE_KEPT, "MaybeUsed")));
+    EXPECT(o->volume.deleting, EDIT_VOLUME(WITH_DELETION));
+    EXPECT(o->volume.populated,
+           EDIT_VOLUME(WITH_ANNOTATION(DC_NOTE_POPULATED_FROM, "ns/image")));
+    EXPECT(!o->volume.populated,
+           EDIT_VOLUME(WITH_ANNOTATION(DC_NOTE_POPULATED_FROM, "ns/other")));
+    EXPECT(!o->hidden.reuses_volume, RECORD(DC_NOTE_STATIC, "true"));
+    EXPECT(o->attachment.awaits_copy, ATTACHES);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_lost_writer_is_fenced_only_by_an_exclusive_disk),
+        cmocka_unit_test(only_current_reports_count),
+        cmocka_unit_test(storage_is_private_only_on_evidence),
+        cmocka_unit_test(a_volume_is_ours_and_populated_only_on_evidence),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+/* The final decision: permits, unknown facts, quota, shared pods and rejected actions. */
+#include "plan/supply_proxy.h"
+#include "plan_fixture.h"
+
+static struct dc_decision last;
+
+#define EXPECT(station, expected, ...)                                              \
+    do {                                                                            \
+        struct dc_plan_memory m = {.stall = &(struct dc_stall){0},                  \
+                                   .cache_trouble = &(struct dc_cache_trouble){0}}; \
+        struct dc_observed o;                                                       \
+        at_##station(&o);                                                           \
+        __VA_ARGS__;                                                                \
+        last = dc_plan_claim(&o, &m);                                               \
+        assert_int_equal(last.action.kind, DC_ACT_##expected);                      \
+    } while (0)
+#define REJECTED(action) m.rejected_action = DC_ACT_##action, m.rejection = "exceeded quota"
+
+static void unknown_facts_permit_nothing(void **state)
+{
+    (void)state;
+    EXPECT(fill, START_FILL, o.volume.uid = "pv");
+    assert_true(last.action.permit.may_write);
+    assert_string_equal(last.action.permit.uid, "pv");
+    EXPECT(fill, REST, o.hidden.route.supply = 0);
+    EXPECT(fill, REST, o.hidden.route.writer = 0, o.claim.deleting = true);
+    assert_false(last.action.permit.may_release);
+    EXPECT(resolve, CREATE_HIDDEN_CLAIM, o.hidden.route = (struct dc_route){0});
+    EXPECT(bound, RECLAIM_RETAIN, o.volume.history = 0, o.claim.deleting = true);
+    EXPECT(bound, RETURN_VOLUME, o.volume.foreign = true);
+    assert_false(last.action.permit.may_write || last.action.permit.may_release);
+}
+
+static void a_shared_pod_waits_for_others_until_it_stalls(void **state)
+{
+    (void)state;
+    EXPECT(worker, CREATE_WORKER, o.worker.state = DC_WORKER_NONE, o.sharing.keep_ms = 1);
+    EXPECT(worker, REST, o.worker.state = DC_WORKER_NONE, o.sharing.gather_ms = 1);
+    assert_int_equal(last.action.wait_ms, 1);
+    EXPECT(worked, DELETE_WORKER, o.sharing.gather_ms = 1);
+    EXPECT(worked, REST, o.sharing.keep_ms = 1, o.sharing.busy_claims = 3);
+    assert_int_equal(last.action.wait_ms, 1);
+    assert_non_null(strstr(last.action.report.message, "3 other PVCs"));
+    EXPECT(working, REST, o.sharing.keep_ms = 1, o.claim.deleting = true);
+    assert_null(strstr(last.action.report.message, "other PVCs"));
+    EXPECT(working, REST, o.sharing.is_stalled = true, o.sharing.split_ms = 1);
+    assert_int_equal(last.action.wait_ms, 1);
+    EXPECT(working, DELETE_WORKER, o.sharing.is_stalled = true);
+    EXPECT(worker, DELETE_WORKER, o.sharing.is_stalled = true);
+    EXPECT(working, RECORD_DONE, o.sharing.is_stalled = true, o.fill.state = DC_FILL_SUCCEEDED);
+}
+
+static void quota_timers_and_the_cache_are_part_of_the_plan(void **state)
+{
+    (void)state;
+    EXPECT(resolve, REST, o.quota_problem = "full");
+    EXPECT(fill, START_FILL, o.quota_problem = "full");
+    EXPECT(pending, REST, (void)0);
+    assert_int_equal(last.action.wait_ms, DC_STALL_MINUTES * 60000);
+    EXPECT(resolve, GIVE_UP_CACHE, o.shortage.lacks = DC_LACKS_QUOTA, o.cache.is_spare = true);
+}
+
+static void a_rejected_action_is_reported_and_retried(void **state)
+{
+    const struct dc_report *report = &last.action.report;
+
+    (void)state;
+    EXPECT(resolve, CREATE_HIDDEN_CLAIM, REJECTED(CREATE_HIDDEN_CLAIM));
+    assert_string_equal(report->reason, "HiddenClaimRefused");
+    assert_string_equal(report->message, "exceeded quota");
+    assert_true(report->phase == DC_PHASE_Provisioning && report->event == DC_EVENT_WARNING);
+    assert_string_equal(last.progress.reason, "Provisioning");
+    EXPECT(worker, CREATE_WORKER, o.worker.state = DC_WORKER_NONE, REJECTED(CREATE_WORKER));
+    assert_string_equal(report->reason, "WorkerRefused");
+    EXPECT(resolve, ADD_FINALIZER, o.claim.finalizer = false, REJECTED(ADD_FINALIZER));
+    assert_string_equal(report->reason, "ApiRefused");
+    assert_int_equal(report->phase, DC_PHASE_Pending);
+    EXPECT(pending, CREATE_PROXY, o.proxy.state = DC_PROXY_MISSING, REJECTED(CREATE_PROXY));
+    assert_non_null(strstr(report->message, "second PVC"));
+    EXPECT(resolve, CREATE_HIDDEN_CLAIM, REJECTED(ADD_FINALIZER));
+    assert_string_equal(report->reason, "Provisioning");
+    EXPECT(resolve, CREATE_HIDDEN_CLAIM, REJECTED(CREATE_HIDDEN_CLAIM), m.rejection = NULL);
+    assert_string_equal(report->reason, "Provisioning");
+    EXPECT(resolve, GIVE_UP_CACHE, o.cache.wanted = o.cache.outdated = true,
+           REJECTED(GIVE_UP_CACHE));
+    assert_string_equal(report->reason, "SourceChanged");
+}
+
+#define DIRECT(...) dc_choose_direct_mode((struct dc_direct_mode_facts){__VA_ARGS__})
+
+static void direct_mode_needs_a_driver_and_a_node_that_allow_it(void **state)
+{
+    (void)state;
+    assert_true(DIRECT(.node_is_allowed = true, .is_available = true));
+    assert_true(DIRECT(.node_is_allowed = true, .is_listed = true, .has_failed = true));
+    assert_false(DIRECT(.node_is_allowed = true, .is_available = true, .has_failed = true));
+    assert_false(DIRECT(.node_is_allowed = true, .is_listed = true, .node_pulls = true));
+    assert_false(DIRECT(.node_is_allowed = true));
+    assert_false(DIRECT(.is_listed = true));
+}
+
+#define MAY_RELEASE(kind, ...)                                                         \
+    dc_judge_proxy_volume(                                                             \
+        &(struct dc_proxy_facts){.volume = DC_PROXY_VOLUME_##kind, __VA_ARGS__}, "pv") \
+        .may_release
+
+static void a_proxy_releases_only_its_own_unused_volume(void **state)
+{
+    (void)state;
+    assert_true(MAY_RELEASE(NEW, .is_unbindable = true));
+    assert_true(MAY_RELEASE(RELEASED, .is_unbindable = true));
+    assert_false(MAY_RELEASE(FOREIGN, .is_unbindable = true));
+    assert_false(MAY_RELEASE(UNKNOWN, .is_unbindable = true));
+    assert_false(MAY_RELEASE(NEW, .is_unbindable = false));
+    assert_false(MAY_RELEASE(NEW, .is_unbindable = true, .may_share_storage = true));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(unknown_facts_permit_nothing),
+        cmocka_unit_test(a_shared_pod_waits_for_others_until_it_stalls),
+        cmocka_unit_test(quota_timers_and_the_cache_are_part_of_the_plan),
+        cmocka_unit_test(a_rejected_action_is_reported_and_retried),
+        cmocka_unit_test(direct_mode_needs_a_driver_and_a_node_that_allow_it),
+        cmocka_unit_test(a_proxy_releases_only_its_own_unused_volume),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
