@@ -188,7 +188,7 @@ static void delete_cache_claim(struct dc_view *view, const json_t *claim, bool m
                                struct dc_outcome *out)
 {
     const json_t *volume = dc_new_volume_find(view, claim);
-    const bool is_ours = strcmp(dc_namespace(claim), view->config->volumes_ns) == 0;
+    const bool is_ours = dc_json_text_is(claim, "metadata.namespace", view->config->volumes_ns);
     const struct dc_volume_facts facts = {
         .uid = dc_uid(volume),
         .holder = is_ours ? DC_HOLDER_DECANT : DC_HOLDER_OTHER,
