@@ -11,6 +11,7 @@
 
 #include "lib/dir_fixture.h"
 #include "runtime/frame/reconciler.h"
+#include "sim/neighbours/neighbours.h"
 #include "sim/sim.h"
 
 #define HIDDEN_NS "decant-volumes"
@@ -27,6 +28,8 @@ static enum flaw {
     WRITES_NONSENSE,
     SPINS,
     POLLS,
+    GIVES_EMPTY_VOLUME,
+    LOSES_DATA,
 } flaw;
 
 struct state {
@@ -52,10 +55,14 @@ static void clean_up(const json_t *hidden, const struct state *state, struct dc_
         dc_delete(out, DC_KUBE_PVC, hidden);
 }
 
-static void misbehave(struct dc_view *view, struct dc_outcome *out)
+static void misbehave(struct dc_view *view, const json_t *claim, struct dc_outcome *out)
 {
     const struct dc_kube_request list = {.verb = DC_KUBE_LIST, .ref.kind = DC_KUBE_PV};
 
+    if (flaw == GIVES_EMPTY_VOLUME)
+        dc_merge(out, DC_KUBE_PV, dc_view_get(view, DC_KUBE_PV, NULL, "volume"),
+                 json_incref(sim_yaml("{spec: {claimRef: {namespace: app, uid: '%s'}}}",
+                                      sim_uid(claim))));
     if (flaw == OVERSTEPS)
         dc_create(out, DC_KUBE_NODE, json_incref(sim_yaml("{metadata: {name: n}}")));
     if (flaw == SPINS || (flaw == POLLS && view->step == 0)) {
@@ -79,7 +86,7 @@ static void reconcile(struct dc_view *view, const json_t *claim, void *arg,
         out->finalizer = DC_FINALIZER_ADD;
         state->seen_absent |= !dc_view_get(view, DC_KUBE_PV, NULL, "volume");
     } else if (hidden) {
-        misbehave(view, out);
+        misbehave(view, claim, out);
     } else if (!(flaw == NEVER_RETRIES && state->sent)) {
         dc_create(
             out, DC_KUBE_PVC,
@@ -96,11 +103,20 @@ static void run(void)
 {
     sim_settle();
     sim_create("{kind: PersistentVolume, metadata: {name: volume}, "
-               "spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}}}");
+               "spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, "
+               "hostPath: {path: /disk}, claimRef: {namespace: " HIDDEN_NS ", name: data}}}");
+    sim_set_content_at("/disk", flaw == GIVES_EMPTY_VOLUME ? "" : "thesis");
     sim_run_for(SIM_SECOND);
     sim_create("{kind: PersistentVolumeClaim, metadata: {namespace: app, name: data}, " SPEC
                "}");
     sim_await(sim_get(DC_KUBE_PVC, HIDDEN_NS, "data"));
+    if (flaw == LOSES_DATA) {
+        const json_t *claim = sim_get(DC_KUBE_PVC, "app", "data");
+
+        sim_patch(claim, "{spec: {volumeName: volume}}");
+        sim_patch_status(claim, "{phase: Bound}");
+        sim_set_content_at("/disk", NULL);
+    }
 }
 
 static void check(const struct sim_change *change)
@@ -181,6 +197,8 @@ static void the_general_invariants_are_checked(void **state)
     expect(DELETES_BLINDLY, "SIM_REPLAY=flawed:calm ", "names no UID");
     expect(OVERSTEPS, "SIM_REPLAY=flawed:calm ", "roles do not allow: create nodes");
     expect(WRITES_NONSENSE, "SIM_REPLAY=flawed:calm ", "metadata.labels: invalid value");
+    expect(GIVES_EMPTY_VOLUME, "SIM_REPLAY=flawed:calm ", "wrong content");
+    expect(LOSES_DATA, "SIM_REPLAY=flawed:calm ", "data lost");
     expect(SPINS, "SIM_REPLAY=flawed:calm ", "a hot loop");
     expect(POLLS, "SIM_REPLAY=flawed:calm ", "repeats: list persistentvolumes");
 }
