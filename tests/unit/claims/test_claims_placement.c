@@ -289,10 +289,11 @@ static const char *place_fill(struct observe_world *w, unsigned n, const char *u
 
     (void)snprintf(name, sizeof name, "c%u", n);
     put(w, DC_KUBE_PVC,
-        "{'metadata':{'namespace':'hidden','name':'prime-%s','uid':'p%s','annotations':{%"
-        "s'" DC_NOTE_SOURCE
+        "{'metadata':{'namespace':'hidden','name':'prime-%s','uid':'p%s','labels':{"
+        "'" DC_LABEL_MANAGED_BY "':'" DC_CONTROLLER "','" DC_LABEL_CLAIM_UID
+        "':'%s'},'annotations':{%s'" DC_NOTE_SOURCE
         "':'{\\'spec\\':{\\'http\\':{\\'url\\':\\'%s\\'}}}'}},'spec':{'volumeName':'v'}}",
-        name, name, notes, url);
+        name, name, name, notes, url);
     put(w, DC_KUBE_PV,
         "{'metadata':{'name':'v','uid':'v'},'spec':{'csi':{'driver':'csi.example'}}}");
     return observe(w, name).fit_node;
