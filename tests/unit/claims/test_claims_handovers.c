@@ -142,6 +142,12 @@ static void respond(size_t i, enum response response)
     result.reply = NULL;
 }
 
+static void add_second_agent(void)
+{
+    observe_merge(w, DC_KUBE_POD, "sys", "agent",
+                  "{'metadata':{'name':'second','uid':'a-2'},'spec':{'nodeName':'node-2'}}");
+}
+
 static void begin_world(void)
 {
     void *world;
@@ -149,8 +155,7 @@ static void begin_world(void)
     observe_setup(&world);
     w = world;
     observed_fill(w);
-    observe_merge(w, DC_KUBE_POD, "sys", "agent",
-                  "{'metadata':{'name':'second','uid':'a-2'},'spec':{'nodeName':'node-2'}}");
+    add_second_agent();
     observe_merge(w, DC_KUBE_NODE, NULL, "node-1",
                   "{'metadata':{'name':'node-2','uid':'n-2'}}");
     claims =
@@ -194,6 +199,7 @@ static enum dc_history observe_history(void)
 {
     observe_entry(w, &s);
     dc_observe_history(&claims, w->view, &s);
+    assert_true(s.handover || s.observed.volume.history != DC_HISTORY_GIVEN_TO_CLAIM);
     return s.observed.volume.history;
 }
 
@@ -281,6 +287,76 @@ static void a_handover_is_recorded_twice_and_retried(void **state)
     assert_false(dc_record_handover(&run));
     assert_true(dc_record_handover(&run));
     answer = NULL;
+    end_world();
+}
+
+static void a_single_agent_records_the_handover(void **state)
+{
+    DC_AUTO(dc_outcome_done) struct dc_outcome out = {0};
+
+    (void)state;
+    begin_world();
+    view_drop(w->view, DC_KUBE_POD, "sys", "second");
+    observe_entry(w, &s);
+    assert_false(dc_record_handover(&(struct dc_action_run){
+        .claims = &claims, .view = w->view, .entry = w->e, .s = &s, .out = &out}));
+    assert_string_equal(recorded, "node-1:p-1,v-1,u-1 ");
+    end_world();
+}
+
+static void an_agent_that_appears_later_must_answer_too(void **state)
+{
+    (void)state;
+    begin_world();
+    observe_merge(w, DC_KUBE_POD, "sys", "second",
+                  WITH_LABEL("app.kubernetes.io/name", "other"));
+    reconcile_agent(1);
+    assert_int_equal(observe_history(), DC_HISTORY_PENDING);
+    respond(0, NO_RECORD);
+    assert_true(dc_ask_witnesses(&claims, w->view, "p-1", NULL).verdict.all_have_answered);
+    add_second_agent();
+    reconcile_agent(1);
+    assert_int_equal(observe_history(), DC_HISTORY_PENDING);
+    assert_string_equal(s.observed.volume.silent_agent, "node-2");
+    assert_int_equal(s.observed.volume.asked_ms, w->view->now_ms);
+    end_world();
+}
+
+static void an_answer_covers_only_its_batch(void **state)
+{
+    char key[16];
+
+    (void)state;
+    begin_world();
+    for (int i = 0; i < 1000; i++) {
+        (void)snprintf(key, sizeof key, "%d", i);
+        (void)dc_ask_witnesses(&claims, w->view, key, NULL);
+    }
+    (void)observe_history();
+    respond(0, NO_RECORD);
+    respond(1, NO_RECORD);
+    assert_true(dc_ask_witnesses(&claims, w->view, key, NULL).verdict.all_have_answered);
+    assert_int_equal(observe_history(), DC_HISTORY_PENDING);
+    assert_string_equal(asked, "p-1");
+    end_world();
+}
+
+static void only_a_new_attempt_is_trusted(void **state)
+{
+    (void)state;
+    begin_world();
+    observe_entry(w, &s);
+    struct dc_action_run run = {.claims = &claims, .view = w->view, .entry = w->e, .s = &s};
+
+    dc_note_new_attempt(&run, s.hidden);
+    dc_finish_handover(&run);
+    assert_int_equal(json_object_size(claims.witnesses.keys), 1);
+    assert_int_equal(observe_history(), DC_HISTORY_UNUSED);
+    /* A static PV outlives its attempt, so its old answer must not be used again. */
+    s.observed.hidden.route.supply = DC_SUPPLY_STATIC;
+    dc_trust_key(&claims, "v-1/");
+    dc_finish_handover(&run);
+    assert_null(json_object_get(claims.witnesses.keys, "v-1/"));
     end_world();
 }
 
@@ -407,6 +483,10 @@ int main(void)
         cmocka_unit_test(spares_and_static_volumes_have_their_own_keys),
         cmocka_unit_test(a_handover_is_recorded_twice_and_retried),
         cmocka_unit_test(a_released_volume_is_deleted_only_with_confirmation),
+        cmocka_unit_test(a_single_agent_records_the_handover),
+        cmocka_unit_test(an_agent_that_appears_later_must_answer_too),
+        cmocka_unit_test(an_answer_covers_only_its_batch),
+        cmocka_unit_test(only_a_new_attempt_is_trusted),
         cmocka_unit_test(other_released_volumes_survive),
         cmocka_unit_test(a_used_spare_leaves_the_cache_and_keeps_its_volume),
     };

@@ -28,6 +28,8 @@ static void unknown_facts_permit_nothing(void **state)
     assert_false(last.action.permit.may_release);
     EXPECT(resolve, CREATE_HIDDEN_CLAIM, o.hidden.route = (struct dc_route){0});
     EXPECT(bound, RECLAIM_RETAIN, o.volume.history = 0, o.claim.deleting = true);
+    EXPECT(fill, START_FILL, o.fill.reason = dc_err_reason(DC_NOT_EMPTY));
+    assert_true(last.action.permit.may_release);
     EXPECT(bound, RETURN_VOLUME, o.volume.foreign = true);
     assert_false(last.action.permit.may_write || last.action.permit.may_release);
 }
