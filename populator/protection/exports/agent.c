@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/agent.c - have an agent or a worker pod read a volume, ask it how that goes, and have it let go.
+ * exports/agent.c - calls to the node agent or worker pod that start, poll and stop a volume's
+ * export.
  *
- * StartExport both starts and asks: the same again answers with the present status, and goes on where a restart has ended it.
+ * StartExport is idempotent: repeating it returns the current status, and resumes an export
+ * that a restart interrupted.
  */
 #include <stdio.h>
 
@@ -15,7 +17,10 @@
 
 #define START_MS 15000u
 
-/* After so long without an answer, people are told, and a worker pod is replaced: its certificate may be of an authority that is gone. */
+/*
+ * After this long without a response, the error is reported. A worker pod is also replaced,
+ * because its certificate may be from a CA that has been retired.
+ */
 #define SILENT_S 60
 /* After this many failures in a row, the next attempt runs on another node. */
 #define TRIES_PER_NODE 3u
@@ -47,7 +52,7 @@ void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
     request->claim =
         dc_ex_borrow(dc_claim_text(dc_namespace(x->object), volume->observed.claim, claim));
     request->volume = &message.volume;
-    if (!volume->observed.node[0]) { /* it may be another agent */
+    if (!volume->observed.node[0]) { /* The new attempt may use a different agent. */
         volume->memory->released = false;
         volume->memory->silent_s = 0;
     }
@@ -94,7 +99,7 @@ bool dc_ex_note_start(const struct dc_view *v, struct dc_ex_memories *memories, 
             m->released = true;
         else if (answer)
             note_silence(v, memories, &answer->err, out);
-        else if (v->trouble) /* the call could not be made */
+        else if (v->trouble) /* The call could not be sent. */
             note_silence(v, memories, v->trouble, out);
         return false;
     }
@@ -182,7 +187,7 @@ bool dc_ex_note_stop(struct dc_view *v, const json_t *export, struct dc_ex_memor
     if (memories->by_worker || !dc_agent_pod_on(v, dc_json_str(server, "bundle"),
                                                 dc_json_text_or_empty(server, "node"), &agent))
         return false;
-    out->step = DC_EX_STEP_NONE; /* The answer does not matter. */
+    out->step = DC_EX_STEP_NONE; /* Ignore the response. */
     dc_call_release_job((struct dc_job_call){get_agents(v), &agent, out},
                         dc_ex_volume_id(export, memories->turn, id));
     return true;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/application.c - read the objects of an application one by one, and keep them or say why not. Field names: deploy/crds/volumeexports.yaml. */
+/*
+ * exports/application.c - reads a workload's related objects one by one, and includes each in
+ * the backup or records why not. Field names are defined in deploy/crds/volumeexports.yaml.
+ */
 #include "exports/application.h"
 
 #include <stdlib.h>
@@ -18,15 +21,18 @@
 
 #define SERVICES_PAGE 200
 #define PAGES_MAX     50
-/* The last line counts the others. */
+/* The last line is reserved for "and N more". */
 #define NAMED_MAX (DC_EX_LEFT_OUT_MAX - 1)
 
 #define NOT_INCLUDED "not in spec.include"
 
-/* In the order in which they are read: a ServiceAccount names further Secrets, and ConfigMaps are the largest. */
+/*
+ * The kinds in reading order. ServiceAccounts come first because they reference more Secrets;
+ * ConfigMaps come last because they are the largest.
+ */
 static const struct part {
     enum dc_kube_kind kind;
-    const char *word; /* in spec.include */
+    const char *word; /* The kind's name in spec.include. */
 } parts[] = {{DC_KUBE_SERVICEACCOUNT, "ServiceAccounts"},
              {DC_KUBE_SECRET, "Secrets"},
              {DC_KUBE_CONFIGMAP, "ConfigMaps"}};
@@ -50,7 +56,7 @@ static bool includes(const json_t *export, const char *word)
     return dc_json_texts_have(dc_json_at(export, "spec.include"), word);
 }
 
-/* NULL: the snapshot is of claims alone. */
+/* Returns the workload's manifest, or NULL if the snapshot has only PVCs. */
 static const json_t *find_workload(const json_t *export)
 {
     const json_t *all = dc_json_at(export, "status.definitions");
@@ -59,9 +65,12 @@ static const json_t *find_workload(const json_t *export)
     return dc_json_text_is(last, "kind", "PersistentVolumeClaim") ? NULL : last;
 }
 
-/* --- Keeping and leaving out. Out of memory, documents.failed is set. --- */
+/* --- Including and omitting objects; allocation failures set documents.failed --- */
 
-/* name NULL: all of the kind. Names in a pod's spec may be any text. */
+/*
+ * Records that an object is omitted, or the whole kind if `name` is NULL. The name is
+ * sanitised, because a pod spec may contain any text.
+ */
 static void leave_out(struct dc_ex_application *a, const char *kind, const char *name,
                       const char *why)
 {
@@ -76,7 +85,7 @@ static void leave_out(struct dc_ex_application *a, const char *kind, const char 
         a->documents.failed = true;
 }
 
-/* Takes definition. */
+/* Adds an object to the manifests if it fits. Takes ownership of `definition`. */
 static void keep_object(struct dc_ex_application *a, json_t *definition)
 {
     dc_autojson json_t *object = definition;
@@ -91,7 +100,7 @@ static void keep_object(struct dc_ex_application *a, json_t *definition)
                   "with it, the manifests would exceed 960 KiB");
 }
 
-/* Why it is not even read; NULL: it is. */
+/* Returns the reason to omit an object without reading it, or NULL to read it. */
 static const char *find_objection(const json_t *export, const struct part *part,
                                   const char *name)
 {
@@ -111,7 +120,7 @@ static const char *find_objection(const json_t *export, const struct part *part,
     return includes(export, part->word) ? NULL : NOT_INCLUDED;
 }
 
-/* --- The beginning --- */
+/* --- Starting the collection --- */
 
 static void keep_schedule(struct dc_view *v, const json_t *export, struct dc_ex_application *a)
 {
@@ -152,7 +161,7 @@ static int begin_gathering(struct dc_view *v, const json_t *export, struct dc_ex
     return 0;
 }
 
-/* --- Answers --- */
+/* --- Responses --- */
 
 static void note_services(const struct dc_answer *answer, const json_t *export,
                           struct dc_ex_application *a)
@@ -179,7 +188,10 @@ static void note_services(const struct dc_answer *answer, const json_t *export,
         a->documents.failed |= !(a->page = strdup(next));
 }
 
-/* The first of wanted, in the order of parts; NULL: none is left. */
+/*
+ * Finds the next object to read. Returns its entry in `parts` and sets *ret to its index in
+ * a->wanted, or returns NULL if none is left.
+ */
 static const struct part *find_next(const struct dc_ex_application *a, size_t *ret)
 {
     for (const struct part *part = parts; part < parts + DC_LEN(parts); part++)
@@ -238,7 +250,7 @@ void dc_ex_note_application(const struct dc_view *v, const json_t *export,
 
 /* --- Requests --- */
 
-/* False: there is none to be read. */
+/* Requests the next object or page of Services. Returns false if nothing is left to read. */
 static bool read_next(const json_t *export, struct dc_ex_application *a, struct dc_outcome *out)
 {
     const struct dc_kube_request list = {
@@ -292,7 +304,7 @@ bool dc_ex_gather_application(struct dc_view *v, const json_t *export,
     return false;
 }
 
-/* --- Afterwards --- */
+/* --- After the manifests are stored --- */
 
 bool dc_ex_accept_manifests(const json_t *export, const struct dc_buf *text,
                             struct dc_ex_application *a)
@@ -316,7 +328,7 @@ bool dc_ex_accept_manifests(const json_t *export, const struct dc_buf *text,
     return true;
 }
 
-/* The first of left_out that nobody has chosen; NULL: none. */
+/* Returns the first omission that the user did not choose with spec.include, or NULL. */
 static const char *find_unexpected(const json_t *left_out)
 {
     const json_t *line;

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/application_objects.c - find the Services of a workload, and define objects without what their cluster has assigned.
+ * exports/application_objects.c - finds a workload's Services, and builds manifests without
+ * cluster-assigned fields.
  *
- * Fields and labels: Kubernetes v1.36, core/v1/types.go and apps/v1/types.go; kubevirt.io/api v1.6, core/v1/types.go.
+ * Fields and labels follow Kubernetes v1.36 (core/v1/types.go, apps/v1/types.go) and
+ * kubevirt.io/api v1.6 (core/v1/types.go).
  */
 #include "exports/application_objects.h"
 
@@ -12,7 +14,10 @@
 #include "exports/manifests.h"
 #include "runtime/names.h"
 
-/* Of a name that is too long for a label, KubeVirt keeps so much before a hash. */
+/*
+ * If a VM's name is too long for a label, KubeVirt keeps this many characters and appends a
+ * hash.
+ */
 #define MACHINE_ID_KEPT 54
 
 /* --- Services --- */
@@ -22,7 +27,10 @@ static bool is_number(const char *text)
     return text[0] && text[strspn(text, "0123456789")] == '\0';
 }
 
-/* Labels that its controller gives each pod. *ret_own: no other workload's pods have it. */
+/*
+ * Returns true if the workload's controller adds this label to a pod. *ret_own says whether the
+ * label is unique to this workload.
+ */
 static bool gets_label(const json_t *workload, const char *key, const char *value,
                        bool *ret_own)
 {
@@ -49,7 +57,10 @@ static bool gets_label(const json_t *workload, const char *key, const char *valu
     return strcmp(key, "kubevirt.io") == 0 && strcmp(value, "virt-launcher") == 0;
 }
 
-/* How the labels that a Service selects compare with those that the workload gives its pods. */
+/*
+ * Counts the labels in a Service's selector that the workload's pods match, lack, or have with
+ * another value.
+ */
 struct match {
     size_t own, absent, different;
 };
@@ -77,7 +88,10 @@ static struct match match_labels(const json_t *service, const json_t *workload)
     return m;
 }
 
-/* Each pod that such a Service finds is one of the workload, whatever else it asks for. */
+/*
+ * Returns true if the Service's selector includes the workload's matchLabels, so that it can
+ * select only this workload's pods.
+ */
 static bool narrows_selector(const json_t *service, const json_t *workload)
 {
     json_t *labels = dc_json_at(workload, "spec.selector.matchLabels"), *value;
@@ -105,7 +119,10 @@ bool dc_ex_may_be_service_of(const json_t *service, const json_t *workload)
     return m.own > 0 && m.different == 0;
 }
 
-/* A port of the nodes may be taken there, also one that a person has chosen. */
+/*
+ * Removes assigned IPs and all node ports. Even a node port that the user chose may be taken in
+ * another cluster.
+ */
 static json_t *define_service_spec(const json_t *service)
 {
     static const char *const assigned[] = {"clusterIPs", "ipFamilies", "healthCheckNodePort"};
@@ -113,7 +130,7 @@ static json_t *define_service_spec(const json_t *service)
     size_t i;
 
     if (!dc_json_text_is(spec, "clusterIP", "None"))
-        (void)json_object_del(spec, "clusterIP"); /* all may be absent */
+        (void)json_object_del(spec, "clusterIP"); /* May be absent. */
     for (i = 0; i < DC_LEN(assigned); i++)
         (void)json_object_del(spec, assigned[i]);
     json_array_foreach (json_object_get(spec, "ports"), i, port)
@@ -123,7 +140,9 @@ static json_t *define_service_spec(const json_t *service)
 
 /* --- All kinds --- */
 
-/* Without namespace and owners. */
+/*
+ * Builds a manifest with the object's name, labels and annotations, but no namespace or owners.
+ */
 static json_t *begin_definition(enum dc_kube_kind kind, const json_t *object)
 {
     dc_autojson json_t *made = dc_object_new(kind, NULL, dc_name(object), json_object());
@@ -140,7 +159,7 @@ static json_t *begin_definition(enum dc_kube_kind kind, const json_t *object)
 
 json_t *dc_ex_object_define(enum dc_kube_kind kind, const json_t *object)
 {
-    /* Not `secrets` of a ServiceAccount, which are its tokens. */
+    /* A ServiceAccount's `secrets` field is omitted, because it lists its tokens. */
     static const char *const members[] = {
         "type",       "immutable",        "data",
         "binaryData", "imagePullSecrets", "automountServiceAccountToken"};
@@ -170,19 +189,22 @@ json_t *dc_ex_schedule_define(const json_t *schedule)
     dc_autojson json_t *made = begin_definition(DC_KUBE_WORKLOADSNAPSHOT, schedule);
     dc_autojson json_t *spec = json_deep_copy(json_object_get(schedule, "spec"));
 
-    (void)json_object_del(spec, "backupRequest"); /* may be absent */
+    (void)json_object_del(spec, "backupRequest"); /* May be absent. */
     return dc_json_put(spec, "suspend", json_true()) && json_object_set(made, "spec", spec) == 0
                ? dc_steal(made)
                : NULL;
 }
 
-/* Without what names the backups of this one: taking those over is for a person to decide. */
+/*
+ * Omits the fields that refer to existing backups, because adopting those is the user's
+ * decision.
+ */
 json_t *dc_ex_export_define(const json_t *export)
 {
     dc_autojson json_t *made = begin_definition(DC_KUBE_VOLUMEEXPORT, export);
     json_t *spec = json_deep_copy(json_object_get(export, "spec"));
 
-    (void)json_object_del(spec, "adoptFrom"); /* all may be absent */
+    (void)json_object_del(spec, "adoptFrom"); /* May be absent. */
     (void)json_object_del(spec, "holds");
     (void)json_object_del(json_object_get(spec, "drill"), "acknowledgedDamage");
     return dc_json_put(made, "spec", spec) ? dc_steal(made) : NULL;

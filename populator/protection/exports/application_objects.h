@@ -1,22 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/application_objects.h - what a workload needs beside its volumes, as another cluster needs it. Pure.
+ * exports/application_objects.h - pure functions that turn a workload's related objects into
+ * manifests for another cluster.
  *
- * Definitions share values with the object that they are of. NULL: out of memory.
+ * A manifest shares JSON values with its original object. A NULL result means out of memory.
  */
 #pragma once
 #include "kube/object.h"
 
-/* Whether the Service leads to the pods of this workload, or gives them their names. */
+/*
+ * Returns true if the Service selects the workload's pods, or is a StatefulSet's governing
+ * Service.
+ */
 bool dc_ex_is_service_of(const json_t *service, const json_t *workload);
-/* Whether it would, if the pods got further labels while they run, as the leader of a database does. */
+/*
+ * Returns true if the Service could select the workload's pods once they get more labels at run
+ * time, as a database leader does.
+ */
 bool dc_ex_may_be_service_of(const json_t *service, const json_t *workload);
 
-/* Of a Service, ServiceAccount, ConfigMap or Secret. Items of a list do not say which they are. */
+/*
+ * Builds the manifest of a Service, ServiceAccount, ConfigMap or Secret. `kind` is needed
+ * because list items lack that field.
+ */
 json_t *dc_ex_object_define(enum dc_kube_kind kind, const json_t *object);
-/* Whether the cluster has issued the Secret to a ServiceAccount: elsewhere it is of no use, and here it is a login. */
+/*
+ * Returns true for a ServiceAccount token Secret. It is useless in another cluster, and would
+ * leak credentials for this one.
+ */
 bool dc_ex_is_account_token(const json_t *secret);
 
-/* The WorkloadSnapshot with a schedule, suspended; and the VolumeExport that follows it. */
+/*
+ * These build the manifests of a scheduled WorkloadSnapshot (suspended) and of its
+ * VolumeExport.
+ */
 json_t *dc_ex_schedule_define(const json_t *schedule);
 json_t *dc_ex_export_define(const json_t *export);

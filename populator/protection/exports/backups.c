@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/backups.c - which backup of a schedule is next, and when one is overdue. */
+/* exports/backups.c - decides a schedule's next backup, and when it is overdue. */
 #include "exports/backups.h"
 
 #include <stdio.h>
@@ -17,10 +17,13 @@
 #define NAME_SIZE 254
 
 #define CHAIN_USUAL 30
-/* So many are listed where nothing is deleted or locked. */
+/* The number of backups listed if the export has neither retention nor object locks. */
 #define LISTED_USUAL 100
 
-/* A backup may be late by one period of its schedule, but at least so long, and by twice the time that storing one takes. */
+/*
+ * A backup may be late by one schedule period (at least GRACE_MIN_S), plus twice the time that
+ * storing one takes (at most STORING_MAX_S).
+ */
 #define GRACE_MIN_S   120
 #define STORING_MAX_S (12 * 3600)
 #define NO_SCHEDULE_S 3600
@@ -89,7 +92,7 @@ static bool begins_period(const json_t *export, const json_t *list, const char *
 {
     const size_t n = json_array_size(list);
     dc_autofree struct dc_retained *series = calloc(n + 1, sizeof *series);
-    struct dc_err ignored = {0}; /* the schedule reports it */
+    struct dc_err ignored = {0}; /* The schedule reports an invalid time zone. */
     struct dc_zone zone;
 
     if (!series ||
@@ -103,7 +106,7 @@ static bool begins_period(const json_t *export, const json_t *list, const char *
     return dc_retention_wants_whole(&rules, series, n, dc_retention_time_of(snapshot));
 }
 
-/* The name of the last snapshot; NULL: the next one begins a chain. */
+/* Returns the name of the base for an incremental backup, or NULL to take a full backup. */
 static json_t *choose_base(const json_t *export, const char *snapshot)
 {
     const json_t *list = dc_json_at(export, "status.snapshots");
@@ -144,7 +147,7 @@ const char *dc_ex_next_to_lock(const json_t *list, int64_t until_s, const char *
     return first;
 }
 
-/* --- The child --- */
+/* --- The child VolumeExport --- */
 
 static json_t *make_destination(const json_t *export, const char *snapshot)
 {
@@ -156,7 +159,10 @@ static json_t *make_destination(const json_t *export, const char *snapshot)
                                                                          : NULL;
 }
 
-/* It is named by the time that ends the name of the snapshot, so that several exports may have one schedule. */
+/*
+ * The child's name is the export's name plus the snapshot's timestamp, so several exports can
+ * share a schedule.
+ */
 static const char *name_child(const json_t *export, const char *snapshot, char ret[NAME_SIZE])
 {
     const size_t len = strlen(snapshot), time = sizeof "20260131-020000" - 1;
@@ -180,7 +186,10 @@ json_t *dc_ex_scheduled_make(const json_t *export, const char *snapshot)
                      dc_json_at(export, "spec.include"), "ttlDuration", "168h");
 }
 
-/* A status without a deadline is of a release that had no status.storing, and whose child may be at work. */
+/*
+ * A status without backupDeadline is from a release that did not write status.storing. Its
+ * child, which may still be running, is recognised by the owner reference.
+ */
 static bool is_wanted(const json_t *export, const json_t *other, const char *snapshot)
 {
     if (dc_json_str(export, "status.backupDeadline"))
@@ -189,7 +198,10 @@ static bool is_wanted(const json_t *export, const json_t *other, const char *sna
                         dc_json_text_or_empty(export, "metadata.uid")) != NULL;
 }
 
-/* A base may vanish from the bucket, and so from the list, while the child works. */
+/*
+ * Returns true if the name has the form of this schedule's backups. Checking the list is not
+ * enough, because a base may vanish from the bucket while the child runs.
+ */
 static bool is_of_schedule(const json_t *export, const char *name)
 {
     char expected[DC_SCHEDULED_NAME_SIZE];
@@ -282,9 +294,12 @@ bool dc_ex_has_stored(const json_t *child)
     return dc_json_text_is(child, "status.phase", "Succeeded");
 }
 
-/* --- The list --- */
+/* --- The list of backups --- */
 
-/* Names and times may be of a wrong clock, so they count only where there are no numbers. */
+/*
+ * Prefers sequence numbers, because names and timestamps depend on a clock that may have been
+ * wrong.
+ */
 bool dc_ex_is_later(const json_t *list, const json_t *snapshot)
 {
     const char *name = dc_json_str(snapshot, "metadata.name");
@@ -312,7 +327,7 @@ static json_t *list_volumes(const json_t *child)
     return dc_steal(names);
 }
 
-/* Of the first volume of which something is; NULL: of none. */
+/* Describes the files omitted from the first volume that has omissions, or returns NULL. */
 static json_t *describe_left_out(const json_t *child)
 {
     const json_t *volume;
@@ -388,7 +403,10 @@ int64_t dc_ex_known_deadline(const json_t *export)
                : waiting_since(export, dc_json_at(export, "status.snapshots")) + NO_SCHEDULE_S;
 }
 
-/* Of the last backups, among which one is stored as a whole. */
+/*
+ * Returns the longest duration among the recent backups, looking back far enough to include a
+ * full one.
+ */
 static int64_t longest_storing(const json_t *export, const json_t *list)
 {
     const size_t n = json_array_size(list);
@@ -407,7 +425,7 @@ static int64_t longest_storing(const json_t *export, const json_t *list)
 int64_t dc_ex_deadline(const json_t *export, const json_t *list, const json_t *schedule)
 {
     const int64_t since_s = waiting_since(export, list);
-    struct dc_err ignored = {0}; /* the schedule reports it */
+    struct dc_err ignored = {0}; /* The schedule reports its own errors. */
     struct dc_schedule cron;
 
     (void)dc_schedule_read(schedule, since_s, &cron, &ignored);

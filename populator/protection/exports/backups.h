@@ -1,60 +1,84 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/backups.h - the snapshots of a schedule in a bucket, as status.snapshots lists them. Pure.
+ * exports/backups.h - pure functions on a schedule's backups, as listed in status.snapshots.
  *
- * A chain is a snapshot that is stored as a whole, and those after it that have only their changes. Each of these may need
- * all before it. A backup is complete unless its snapshot has left out a claim.
+ * A chain is a full backup and the incremental backups after it, each of which may depend on
+ * all earlier ones. A backup is complete unless its snapshot omitted a PVC.
  *
- * NULL, unless said otherwise: out of memory. Times are in seconds since 1970.
+ * Times are Unix seconds. Unless stated otherwise, a NULL result means out of memory.
  */
 #pragma once
 #include "runtime/frame/view.h"
 
-/* Whether an export follows a schedule, by its status; and also by its source. */
+/*
+ * Both return true if the export backs up a snapshot schedule. The first checks only the
+ * status; the second also looks up the source.
+ */
 bool dc_ex_is_scheduled(const json_t *export);
 bool dc_ex_follows_schedule(struct dc_view *v, const json_t *export);
-/* It is scheduled, or it has the fields for that and its source has not been seen. */
+/*
+ * Returns true if the export is scheduled, or has schedule-only fields and has not found its
+ * source yet.
+ */
 bool dc_ex_expects_schedule(const json_t *export);
 
 /* --- The child: a VolumeExport that stores one snapshot --- */
 
 json_t *dc_ex_scheduled_make(const json_t *export, const char *snapshot);
 /*
- * Whether `other` stores a snapshot for export. The proof is what users cannot edit: export's status.storing, and a namespace, name
- * and spec as dc_ex_scheduled_make() gives them.
+ * Returns true if `other` stores a snapshot on behalf of `export`. This relies on what users
+ * cannot edit: the parent's status.storing, and the child's namespace, name and spec.
  */
 bool dc_ex_is_child(const json_t *export, const json_t *other);
-/* NULL: there is none, or it is being deleted and has stored nothing that the status lacks. */
+/*
+ * Returns the child VolumeExport that is storing a snapshot, or NULL. A child that is being
+ * deleted counts only while its finished backup is not yet in the status.
+ */
 const json_t *dc_ex_find_child(struct dc_view *v, const json_t *export);
-/* Whose folder an export writes: that of the one whose child it is, or else its own. Never NULL. */
+/*
+ * Returns the VolumeExport that owns the prefix to which `export` writes: its parent if it has
+ * one, or else itself.
+ */
 const json_t *dc_ex_find_owner(struct dc_view *v, const json_t *export);
-/* Whether it has stored it; NULL has not. */
+/* Returns true if the child has stored its backup. `child` may be NULL. */
 bool dc_ex_has_stored(const json_t *child);
 
-/* --- The list --- */
+/* --- The list of backups --- */
 
-/* Whether this snapshot of the schedule is later than all in the list; NULL is not. */
+/*
+ * Returns true if the snapshot is newer than every backup in the list. Returns false for NULL.
+ */
 bool dc_ex_is_later(const json_t *list, const json_t *snapshot);
-/* How many of the latest backups the status lists: all that can be kept, and a chain more. */
+/* The most backups that the status lists: as many as retention can keep, plus one chain. */
 #define DC_EX_LISTED_MAX 1100
 size_t dc_ex_list_limit(const json_t *export);
 
-/* Adds what `child` has stored, if it has and the list lacks it. False: out of memory. */
+/*
+ * Adds the child's finished backup to the list, unless it is there already. Returns false if
+ * out of memory.
+ */
 bool dc_ex_list_stored(const json_t *export, const json_t *child, json_t *list);
 /*
- * The next that stays and whose lockedUntil is before until_s, though not that of the one it builds on; "": none. Those behind
- * the one named `after` come first.
+ * Returns the next retained backup whose lock must be extended to `until_s`, or "". An
+ * incremental backup waits until its base is locked. The search starts behind the backup named
+ * `after` and wraps around.
  */
 const char *dc_ex_next_to_lock(const json_t *list, int64_t until_s, const char *after);
 
-/* Whether it deletes backups at all. */
+/* Returns true if the export has a rule for deleting old backups. */
 bool dc_ex_has_retention(const json_t *export);
 
 /* --- Health --- */
 
-/* When the last complete backup was stored; 0: never. */
+/* Returns when the last complete backup was stored, or 0 if never. */
 int64_t dc_ex_last_backup(const json_t *export, const json_t *list);
-/* When the next one is overdue; schedule: its WorkloadSnapshot, or NULL. */
+/*
+ * Returns when the next backup becomes overdue. `schedule` is the source WorkloadSnapshot, or
+ * NULL.
+ */
 int64_t dc_ex_deadline(const json_t *export, const json_t *list, const json_t *schedule);
-/* The same as the status has it, or else an hour after the last backup or the creation. */
+/*
+ * Returns status.backupDeadline. The default is one hour after the last backup, or after the
+ * export's creation.
+ */
 int64_t dc_ex_known_deadline(const json_t *export);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/bucket.c - read the login of a destination, and ask one agent after the other about the objects in a bucket. */
+/*
+ * exports/bucket.c - loads a destination's credentials, and sends bucket operations to the node
+ * agents, trying each in turn.
+ */
 #include "exports/bucket.h"
 
 #include <stdio.h>
@@ -13,9 +16,12 @@
 #include "exports/layout.h"
 #include "exports/lock.h"
 
-/* To store and read back a megabyte; to delete the objects of 256 volumes. */
+/* Long enough to store and read back a megabyte, or to delete the objects of 256 volumes. */
 #define CALL_MS 120000u
-/* To read and mark 1,100 backups, with a dozen requests each; to lock the objects of 256 volumes. */
+/*
+ * Long enough to sync 1,100 backups at a dozen requests each, or to lock the objects of 256
+ * volumes.
+ */
 #define LONG_CALL_MS 1800000u
 
 const char *dc_ex_push_reason(const char *reason)
@@ -31,7 +37,7 @@ const char *dc_ex_push_reason(const char *reason)
     return reason;
 }
 
-/* --- The login --- */
+/* --- Credentials --- */
 
 void dc_ex_age_login(const struct dc_view *v, struct dc_ex_bucket *bucket)
 {
@@ -60,7 +66,8 @@ void dc_ex_read_login(const struct dc_view *v, const json_t *export,
 {
     struct dc_ex_context *c = v->context;
     const json_t *destination = dc_ex_destination(export);
-    dc_autojson json_t *first = dc_ex_stores_workload(export) /* whose url may be a bucket */
+    /* The URL may be a bare bucket. */
+    dc_autojson json_t *first = dc_ex_stores_workload(export)
                                     ? dc_ex_object_destination(destination, DC_BACKUP_MANIFESTS)
                                     : NULL;
     struct dc_need needs[DC_MAX_NEEDS];
@@ -149,7 +156,7 @@ void dc_ex_call_any_agent(struct dc_view *v, const json_t *export, struct dc_ex_
                         "no decant-node agent is ready: check the decant-node DaemonSet", out);
         return;
     }
-    /* Marks are plain, and the key goes only where it is used. */
+    /* Markers are not encrypted. Send the key only with calls that need it. */
     if (call->step != DC_EX_STEP_MANIFESTS && call->step != DC_EX_STEP_LOCKED_MANIFESTS &&
         call->step != DC_EX_STEP_SYNC && call->step != DC_EX_STEP_DRILL_LOAD)
         (void)json_object_del(to, "encryption");
@@ -169,12 +176,12 @@ const ProtobufCMessage *dc_ex_note_call(struct dc_view *v, struct dc_ex_bucket *
 {
     const struct dc_agent_answer *answer = dc_agent_answer(v);
 
-    if (!answer && v->trouble) /* the call could not be made */
+    if (!answer && v->trouble) /* The call could not be sent. */
         dc_ex_note_failure(failure, v, dc_err_reason(v->trouble->kind), v->trouble->msg);
     if (!answer)
         return NULL;
     const struct dc_err *err = &answer->err;
-    /* All agents know StoreObject, which fails in that way too. */
+    /* Every agent implements StoreObject, so there DC_UNSUPPORTED is an ordinary error. */
     const bool is_outdated = err->kind == DC_UNSUPPORTED && v->step != DC_EX_STEP_MANIFESTS;
 
     bucket->outdated = is_outdated ? bucket->outdated + 1 : 0;
@@ -189,7 +196,7 @@ const ProtobufCMessage *dc_ex_note_call(struct dc_view *v, struct dc_ex_bucket *
         *ret_unknown = true;
         return NULL;
     }
-    bucket->has_login = false; /* it may be why */
+    bucket->has_login = false; /* Reload the credentials, which may be the cause. */
     if (is_outdated)
         dc_ex_note_failure(failure, v, "AgentOutdated", DC_EX_AGENT_OUTDATED);
     else

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/cleanup.c - two reconcilers by which nothing stays of an export, though it has no finalizer.
+ * exports/cleanup.c - two reconcilers that clean up after exports, which have no finalizer.
  *
- * Leftovers: when an export is gone, its agents let go of its volumes, and its worker pods are deleted.
- * Orphans: each agent is asked for the exports that were deleted, or have moved, while it could not be reached or no controller ran.
+ * When an export is deleted, the leftover reconciler stops its jobs on the agents and deletes
+ * its worker pods. The orphan reconciler asks each agent for jobs whose export was deleted or
+ * moved while the agent or the controller was down.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,16 +18,22 @@
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
 
-/* An agent is asked when it becomes ready, and then so often: a call to let go may have been lost. */
+/*
+ * Each agent is checked for orphans when it becomes ready and then at this interval, in case a
+ * stop request was lost.
+ */
 #define SEARCH_MS (3600 * 1000u)
-/* A call that fails is repeated so often; the rest is left to the next search. */
+/* After this many failed attempts, a call is left to the next orphan search. */
 #define TRIES_MAX 8
 
 struct state {
-    /* [{"bundle", "node", "id", "generation", "deleted"}]; NULL: not looked for yet */
+    /*
+     * The jobs to stop, as {"bundle", "node", "id", "generation", "deleted"}. NULL until they
+     * are listed.
+     */
     json_t *unwanted;
-    unsigned tries;     /* of the call */
-    uint64_t search_ms; /* when the next is due */
+    unsigned tries;     /* Failed attempts of the current call. */
+    uint64_t search_ms; /* When the next orphan search is due. */
     uint64_t turn_ms;
 };
 
@@ -36,7 +43,7 @@ static void clear_state(void *context, void *state)
     json_decref(((struct state *)state)->unwanted);
 }
 
-/* True: the last call has failed, and is repeated after a pause. */
+/* Returns true if the last call failed and will be retried after a delay. */
 static bool repeats_call(const struct dc_view *v, struct state *s, struct dc_outcome *out)
 {
     const struct dc_agent_answer *answer = dc_agent_answer(v);
@@ -54,7 +61,10 @@ static bool repeats_call(const struct dc_view *v, struct state *s, struct dc_out
     return false;
 }
 
-/* False: there is none to be stopped. An agent that is not ready is searched when it is back. */
+/*
+ * Stops the next unwanted job, or returns false if there is none. Unready agents are skipped;
+ * the orphan search covers them when they return.
+ */
 static bool stop_next(struct dc_view *v, struct state *s, struct dc_outcome *out)
 {
     struct dc_agent_pod agent;
@@ -70,7 +80,7 @@ static bool stop_next(struct dc_view *v, struct state *s, struct dc_outcome *out
     return false;
 }
 
-/* Out of memory, it is left to the next search. */
+/* Queues a job to stop. If out of memory, the next orphan search finds it again. */
 static void add_unwanted(struct state *s, const char *bundle, const char *node, const char *id,
                          int64_t generation, bool is_deleted)
 {
@@ -81,7 +91,10 @@ static void add_unwanted(struct state *s, const char *bundle, const char *node, 
 
 /* --- Leftovers --- */
 
-/* NULL: it is no worker's. Volumes with the label may be those of another installation. */
+/*
+ * Returns the UID of the export that a worker's pod, PVC or PV belongs to, or NULL. The
+ * namespace is checked because a labelled PV may belong to another Decant installation.
+ */
 static const char *get_export_uid(const struct dc_runtime_config *config, const json_t *object)
 {
     const char *ns = dc_json_str(object, "metadata.namespace");
@@ -99,11 +112,11 @@ static void name_export(const struct dc_runtime_config *config, const json_t *ob
     dc_keys_add(ret, NULL, get_export_uid(config, object));
 }
 
-/* In the order in which they go. */
+/* The kinds of a worker's objects, in deletion order. */
 static const struct dc_owned workers[] = {
     {DC_KUBE_POD, name_export}, {DC_KUBE_PVC, name_export}, {DC_KUBE_PV, name_export}};
 
-/* False: all are gone, or going. */
+/* Returns false if all worker objects are gone or being deleted. */
 static bool delete_workers(struct dc_view *v, struct dc_outcome *out)
 {
     for (size_t k = 0; k < DC_LEN(workers) && out->n_requests == 0; k++) {
@@ -163,7 +176,7 @@ const struct dc_reconciler dc_ex_leftover_reconciler = {
 
 /* --- Orphans --- */
 
-/* id: how agents know it, from the UID on. After a dot is which of several volumes it is. */
+/* Finds the live export for an ID of the form "UID" or "UID.VOLUME-INDEX". */
 static const json_t *find_export(struct dc_view *v, const char *id)
 {
     char uid[DC_UID_SIZE];
@@ -218,7 +231,7 @@ static void reconcile_orphans(struct dc_view *v, const json_t *pod, void *state,
     if (v->step == DC_EX_STEP_LIST)
         list_orphans(v, &agent, s);
     if (stop_next(v, s, out) || v->now_ms < s->search_ms)
-        return; /* every entry is woken several times an hour */
+        return; /* No timer is needed: the runtime resyncs several times an hour. */
     if (!dc_agents_take_turn(c->agents, v, &s->turn_ms, out))
         return;
     out->step = DC_EX_STEP_LIST;

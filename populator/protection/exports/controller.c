@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/controller.c - the table of the controller of VolumeExports, what it must not miss between reconciles, and its metrics. */
+/* exports/controller.c - the VolumeExport controller's definition, pod watch and metrics. */
 #include "exports/controller.h"
 
 #include <string.h>
@@ -15,7 +15,7 @@
 #include "runtime/frame/cached_pod.h"
 #include "runtime/process/runtime.h"
 
-/* --- Pods that use an exported claim --- */
+/* --- Pods that use an exported PVC --- */
 
 static void list_claims(const json_t *export, struct dc_keys *ret)
 {
@@ -43,7 +43,10 @@ static void note_use(const struct dc_ex_context *c, const json_t *export, const 
     dc_wake(c->work, r, dc_uid(export));
 }
 
-/* A pod may come, write and go while the export waits for an answer. */
+/*
+ * Records PVC use directly from pod events, because a pod may start, write and exit between two
+ * reconciles.
+ */
 static void note_pod(void *context, const json_t *old, const json_t *now)
 {
     const struct dc_ex_context *c = context;
@@ -74,7 +77,7 @@ static const struct dc_metric schedules = {
     .labels = {"state"},
 };
 
-/* As many as there can be exports of schedules in a large cluster. */
+/* Enough metric series for the scheduled exports of a large cluster. */
 #define SCHEDULES_MAX 10000
 
 static const struct dc_metric last_backups = {
@@ -197,7 +200,7 @@ static void measure_schedules(void *context)
     dc_view_close(&v);
 }
 
-/* --- The table --- */
+/* --- Controller definition --- */
 
 static int open_context(void *context, struct dc_work *work, const void *settings,
                         struct dc_err *err)
@@ -257,7 +260,7 @@ const struct dc_controller dc_exports_controller = {
     .kinds = kinds,
     .n_kinds = DC_LEN(kinds),
     .role_kind = DC_KUBE_VOLUMEEXPORT,
-    .optional = true, /* roles of an older release do not have its rights */
+    .optional = true, /* The RBAC roles of older releases lack the permissions. */
     .reconcilers = reconcilers,
     .n_reconcilers = DC_LEN(reconcilers),
     .watches = watches,

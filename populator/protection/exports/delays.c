@@ -8,7 +8,10 @@
 
 #define SLOW_ATTACH_S 120
 
-/* A retry can take minutes to fail with one of these again, so its start is no sign of recovery. */
+/*
+ * A retry can take minutes to hit one of these errors again, so its start is no sign of
+ * recovery.
+ */
 static const char *const outages[] = {"DestinationUnreachable", "DeviceError", "Timeout",
                                       "Unavailable"};
 
@@ -28,7 +31,10 @@ static void explain_attach(struct dc_ex_volume *volume)
 
 void dc_ex_explain_delays(struct dc_ex_export *x)
 {
-    /* A schedule gives up a backup sooner if it is Pending with an error. */
+    /*
+     * Pushes stay Running, because a schedule abandons a backup sooner if it is Pending with an
+     * error.
+     */
     const enum dc_ex_phase retrying =
         dc_ex_destination(x->object) ? DC_EX_RUNNING : DC_EX_PENDING;
 

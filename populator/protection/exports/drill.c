@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/drill.c - when a drill runs, which backup it is at, and what the export says of it. Field names: deploy/crds/volumeexports.yaml. */
+/*
+ * exports/drill.c - schedules restore tests (drills), moves from backup to backup, and reports
+ * the results. Field names are defined in deploy/crds/volumeexports.yaml.
+ */
 #include "exports/drill.h"
 
 #include <stdio.h>
@@ -16,13 +19,16 @@
 
 #define CONDITION "Proven"
 
-/* A drill that has failed is repeated after so long, doubled each time, or at the next time of its schedule. */
+/*
+ * A failed drill is retried after this delay, which doubles each time, or at its next scheduled
+ * time if that is sooner.
+ */
 #define RETRY_S         INT64_C(3600)
 #define RETRY_DOUBLINGS 10
 #define GRACE_MIN_S     120
-/* After a request that may have been done, the caches get so long to show it. */
+/* How long to wait for the caches after a request whose result is uncertain. */
 #define CACHES_S 2
-/* In each entry of a list of more than a thousand. */
+/* Kept short, because each of over a thousand status entries may have such a message. */
 #define DAMAGE_SIZE  300
 #define MESSAGE_SIZE 1200
 
@@ -47,7 +53,9 @@ static const char *get_backup(const struct dc_ex_drill *d)
     return dc_json_text_or_empty(d->status, "running.backup");
 }
 
-/* NULL: the manifests were not read, or all volumes are restored. */
+/*
+ * Returns the volume being tested, or NULL if the manifests are unread or all volumes are done.
+ */
 static const json_t *get_volume(const struct dc_ex_drill *d)
 {
     return json_array_get(d->memory->volumes, (size_t)dc_json_int(d->status, "running.volume"));
@@ -59,13 +67,13 @@ static int64_t get_timeout_end(const struct dc_ex_drill *d)
            dc_json_int(d->export, "spec.drill.timeoutSeconds");
 }
 
-/* Takes value. */
+/* Takes ownership of `value`. */
 static void put_field(struct dc_ex_drill *d, json_t *object, const char *key, json_t *value)
 {
     d->incomplete |= !dc_json_put(object, key, value);
 }
 
-/* --- Answers --- */
+/* --- Responses --- */
 
 static void note_found(struct dc_view *v, const json_t *export, struct dc_ex_drill_memory *m,
                        struct dc_ex_bucket *bucket)
@@ -120,7 +128,10 @@ bool dc_ex_drill_note_answer(struct dc_view *v, const json_t *export,
 
 /* --- From one backup to the next --- */
 
-/* The id rises even if the clock does not, and is a new one after spec.drill was removed and added. */
+/*
+ * The ID is based on the time, so it is new even after spec.drill was removed and added again.
+ * It increases even if the clock goes back.
+ */
 static void begin_backup(struct dc_ex_drill *d, const char *name, int64_t older)
 {
     const int64_t now_s = dc_ex_now(d->view);
@@ -132,7 +143,7 @@ static void begin_backup(struct dc_ex_drill *d, const char *name, int64_t older)
                         "volume", 0, "older", (json_int_t)older));
 }
 
-/* failure NULL: each backup has got its verdict. */
+/* Ends the drill. `failure` is NULL if every tested backup got a result. */
 static void end_drill(struct dc_ex_drill *d, const char *failure)
 {
     const int64_t now_s = dc_ex_now(d->view),
@@ -140,7 +151,7 @@ static void end_drill(struct dc_ex_drill *d, const char *failure)
 
     (void)json_object_del(d->status, "running");
     if (!failure) {
-        (void)json_object_del(d->status, "failure"); /* may be absent */
+        (void)json_object_del(d->status, "failure"); /* May be absent. */
         put_field(d, d->status, "completionTime", dc_ex_time_make(now_s));
         return;
     }
@@ -201,7 +212,7 @@ static void give_up(struct dc_ex_drill *d, const char *why, struct dc_outcome *o
     end_drill(d, message);
 }
 
-/* Whether a backup waits for the copy of a volume, with this reason. */
+/* Returns true if the backup in progress has this reason in its Ready condition. */
 static bool has_waiting_backup(const struct dc_ex_drill *d, const char *reason)
 {
     return dc_json_text_is(
@@ -214,7 +225,10 @@ static bool is_backup_stuck(const struct dc_ex_drill *d)
     return has_waiting_backup(d, "CopyFailed") || has_waiting_backup(d, "CopyStalled");
 }
 
-/* Backups go first, where the drill's claim may have taken their quota or space. */
+/*
+ * Returns true if the drill should yield to a backup, which may need the quota or space that
+ * the drill's PVC uses.
+ */
 static bool gives_way(const struct dc_ex_drill *d)
 {
     if (d->volume.state == DC_EX_DRILL_FILLING)
@@ -222,7 +236,7 @@ static bool gives_way(const struct dc_ex_drill *d)
     return is_backup_stuck(d) || has_waiting_backup(d, "Copying");
 }
 
-/* What keeps it from going on; "": nothing. */
+/* Returns what is blocking the drill, or "". */
 static const char *find_hindrance(const struct dc_ex_drill *d)
 {
     if (d->leftovers.why[0])
@@ -241,7 +255,10 @@ static void time_out(struct dc_ex_drill *d, struct dc_outcome *out)
         dc_json_find(dc_json_at(d->export, "status.conditions"), "type", CONDITION);
     char text[MESSAGE_SIZE];
 
-    /* A restart, or a status that was not stored, has emptied the memory. */
+    /*
+     * Fall back to the stored condition, since a restart or a failed status update clears the
+     * in-memory reason.
+     */
     if (!why[0] && dc_json_text_is(told, "reason", "DrillWaiting"))
         why = dc_json_text_or_empty(told, "message");
     if (!why[0])
@@ -252,7 +269,10 @@ static void time_out(struct dc_ex_drill *d, struct dc_outcome *out)
     give_up(d, text, out);
 }
 
-/* What the memory has is of the backup in the status; a status that was not stored is made again. */
+/*
+ * Observes the backup under test. The in-memory state is reset if it belongs to a different
+ * backup or ID than the status.
+ */
 static void observe_backup(struct dc_ex_drill *d)
 {
     struct dc_ex_drill_memory *m = d->memory;
@@ -281,7 +301,7 @@ static void follow_backup(struct dc_ex_drill *d, struct dc_outcome *out)
     (void)snprintf(why, sizeof why, "volume %.253s: %s",
                    dc_json_text_or_empty(get_volume(d), "name"), d->volume.why);
     if (!dc_json_find(d->list, "name", get_backup(d)))
-        take_older(d); /* a list without retention has only the latest */
+        take_older(d); /* Without retention, old backups drop off the list. */
     else if (d->memory->obstacle[0])
         (d->memory->is_damage ? reject_backup : give_up)(d, d->memory->obstacle, out);
     else if (d->volume.state == DC_EX_DRILL_DAMAGED)
@@ -296,13 +316,13 @@ static void follow_backup(struct dc_ex_drill *d, struct dc_outcome *out)
     else if (dc_ex_now(d->view) > get_timeout_end(d))
         time_out(d, out);
     else if (d->volume.state != DC_EX_DRILL_ABSENT && gives_way(d))
-        /* With another id, its claim is a leftover, and is deleted. */
+        /* Changing the ID turns the drill's PVC into a leftover, which gets deleted. */
         put_field(d, d->status, "id", json_integer(dc_json_int(d->status, "id") + 1));
 }
 
 /* --- The schedule --- */
 
-/* The first drill waits for nothing but a backup. */
+/* The first drill is due as soon as a backup exists. */
 static int64_t find_due_time(const struct dc_ex_drill *d)
 {
     const int64_t now_s = dc_ex_now(d->view), last_s = dc_time_s(d->status, "startTime");
@@ -380,7 +400,7 @@ void dc_ex_drill_advance(struct dc_ex_drill *d, struct dc_outcome *out)
 
 /* --- The condition --- */
 
-/* Answers the reason; NULL: nothing is wrong. */
+/* Writes a message to `ret` and returns the condition reason, or NULL if nothing is wrong. */
 static const char *describe_problem(const struct dc_ex_drill *d, const json_t *status,
                                     char ret[MESSAGE_SIZE])
 {
@@ -445,7 +465,7 @@ static void set_condition(const struct dc_ex_drill *d, struct dc_outcome *out)
                      d->restored_s > 0 &&
                          (!problem || (waits && !json_object_get(d->status, "failure"))),
                      reason, message);
-    /* Damage and failures have their events, one for each backup. */
+    /* Damage and failures already have an event for each backup. */
     if (problem && !dc_json_text_is(before, "reason", reason) &&
         strcmp(reason, "Damaged") != 0 && strcmp(reason, "DrillFailed") != 0)
         dc_add_event(out, DC_KUBE_WARNING, reason, "%s", message);
@@ -491,7 +511,10 @@ static void ask_to_wake(const struct dc_ex_drill *d, struct dc_outcome *out)
         dc_ex_wake_at(out, d->view, get_running(d) ? get_timeout_end(d) + 1 : d->due_s);
 }
 
-/* Refusals are tolerated, so that a full quota does not slow down the backups. */
+/*
+ * Rejected requests do not trigger the runtime's backoff, so that a full quota does not slow
+ * down backups.
+ */
 void dc_ex_drill_act(struct dc_ex_drill *d, struct dc_outcome *out)
 {
     const struct dc_ex_drill_memory *m = d->memory;

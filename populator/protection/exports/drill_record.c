@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/drill_record.c - read and write the findings of drills in a list of backups. Field names: deploy/crds/volumeexports.yaml. */
+/*
+ * exports/drill_record.c - reads and writes the results of restore tests in a list of backups.
+ * Field names are defined in deploy/crds/volumeexports.yaml.
+ */
 #include "exports/drill_record.h"
 
 #include <string.h>
@@ -8,7 +11,7 @@
 #include "base/text/text_list.h"
 #include "exports/layout.h"
 
-/* The size of the list: it is not there. */
+/* Returns the index of the named entry, or the list's size if there is none. */
 static size_t find_entry(const json_t *list, const char *name)
 {
     size_t i = 0;
@@ -59,9 +62,12 @@ bool dc_ex_is_acknowledged(const json_t *export, const json_t *item)
            dc_json_texts_have(names, dc_json_text_or_empty(item, "name"));
 }
 
-/* --- Turns --- */
+/* --- Choosing the next backup to test --- */
 
-/* Each backup was read back when it was stored. */
+/*
+ * Without a drill, the completion time counts, because every backup is read back when it is
+ * stored.
+ */
 static int64_t get_read_time(const json_t *entry)
 {
     return dc_time_s(entry, dc_json_str(entry, "drillTime") ? "drillTime" : "completionTime");
@@ -89,9 +95,12 @@ const char *dc_ex_next_older(const json_t *export, const json_t *list, int64_t s
     return dc_json_str(next, "name");
 }
 
-/* --- Verdicts --- */
+/* --- Recording results --- */
 
-/* Others may hold the entry. NULL: out of memory. */
+/*
+ * Replaces an entry, which may be shared, with a modifiable copy. Returns NULL if out of
+ * memory.
+ */
 static json_t *replace_entry(json_t *list, size_t i)
 {
     json_t *copy = json_copy(json_array_get(list, i));
@@ -122,13 +131,16 @@ bool dc_ex_record_verdict(json_t *list, const char *name, enum dc_ex_verdict ver
     const size_t at = find_entry(list, name);
     json_t *entry = replace_entry(list, at);
 
-    /* The later verdict counts, also after the clock was set back. */
+    /*
+     * The result with the later drillTime wins, so make it increase even if the clock was set
+     * back.
+     */
     if (!dc_json_put(entry, "drillTime",
                      dc_ex_time_make(DC_MAX(now_s, dc_time_s(entry, "drillTime") + 1))))
         return false;
     if (verdict == DC_EX_UNDECIDED)
         return true;
-    (void)json_object_del(entry, "suspect"); /* may be absent, and so may damage */
+    (void)json_object_del(entry, "suspect"); /* May be absent. */
     if (verdict == DC_EX_RESTORED) {
         (void)json_object_del(entry, "damage");
         return dc_json_put(entry, "restoreTime", dc_ex_time_make(now_s));
@@ -138,7 +150,10 @@ bool dc_ex_record_verdict(json_t *list, const char *name, enum dc_ex_verdict ver
            (is_known || suspect_chain(list, at));
 }
 
-/* Of damage that the bucket's list shows, it also shows which other backups have it. */
+/*
+ * Ignores damage found by listing the bucket, because the listing already identifies every
+ * affected backup.
+ */
 static bool is_doubted_by_drill(const json_t *entry)
 {
     return dc_json_bool(entry, "suspect") ||

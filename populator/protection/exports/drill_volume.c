@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/drill_volume.c - the temporary Import and claim of a drill. Field names: deploy/crds/imports.yaml and populations.yaml. */
+/*
+ * exports/drill_volume.c - the temporary Import and PVC of a restore test. Field names are
+ * defined in deploy/crds/imports.yaml and populations.yaml.
+ */
 #include "exports/drill_volume.h"
 
 #include <inttypes.h>
@@ -55,7 +58,9 @@ int dc_ex_drill_read_volumes(const json_t *export,
     return 0;
 }
 
-/* The labels of the stored claim would make it part of the workload. */
+/*
+ * The backed-up PVC's labels are not copied, because the workload's selectors would match them.
+ */
 static json_t *make_labels(const json_t *export)
 {
     return json_pack("{ss ss ss ss}", "app.kubernetes.io/managed-by", DC_CONTROLLER,
@@ -63,7 +68,7 @@ static json_t *make_labels(const json_t *export)
                      DC_LABEL_NO_BACKUP, "true");
 }
 
-/* NULL: the default of the cluster. */
+/* Returns the StorageClass for the test PVC, or NULL for the cluster's default. */
 static const char *choose_class(struct dc_view *v, const json_t *export, const json_t *volume)
 {
     const char *class = dc_json_str(export, "spec.drill.storageClassName");
@@ -112,9 +117,12 @@ void dc_ex_drill_create(struct dc_view *v, const json_t *export, const char *nam
                             "spec", json_incref(json_object_get(volume, "spec"))));
 }
 
-/* --- How far they are --- */
+/* --- Observing progress --- */
 
-/* An Import that anybody has edited proves nothing. The API server adds defaults. */
+/*
+ * Returns true if the Import is ours and unedited; otherwise it would not test the backup. Only
+ * some fields are compared, because the API server adds defaults.
+ */
 static bool is_as_made(const json_t *export, const json_t *import, const json_t *volume)
 {
     const json_t *spec = json_object_get(volume, "spec");
@@ -132,8 +140,9 @@ static bool is_claim_of(const json_t *claim, const json_t *import)
 }
 
 /*
- * The bucket has just given the manifests, so what it lacks is lost. An Import with `exact` accepts all that an export has stored,
- * so what it refuses of the content has changed since; so has a header that the key of the manifests does not open.
+ * Returns true if the error means that the backup is damaged. The manifests were just read with
+ * the same credentials and key, so a missing or undecryptable object is damage. So is rejected
+ * content, because an Import with `exact` accepts anything that an export stores.
  */
 static bool is_damage(const json_t *error, const json_t *import)
 {
@@ -148,7 +157,10 @@ static bool is_damage(const json_t *error, const json_t *import)
     return (kind == DC_BAD_INPUT || kind == DC_UNSUPPORTED) && dc_json_at(import, "spec.exact");
 }
 
-/* Users cannot write a Population. That of an earlier claim of the name may still be there. */
+/*
+ * Reads progress from the Population, which users cannot write. Ignores one left by an earlier
+ * PVC of the same name.
+ */
 static void observe_fill(struct dc_view *v, const json_t *import, const json_t *claim,
                          struct dc_ex_drill_volume *ret)
 {
@@ -200,7 +212,10 @@ void dc_ex_drill_observe_volume(struct dc_view *v, const json_t *export, const c
 
 /* --- Leftovers --- */
 
-/* Kubernetes binds a claim to any Available volume of its class, which may be deleted with the claim. */
+/*
+ * Kubernetes may bind the PVC to any Available PV of its class. Deleting the PVC could then
+ * delete somebody else's data.
+ */
 static bool may_hold_other_data(struct dc_view *v, const json_t *claim,
                                 struct dc_ex_drill_leftovers *ret)
 {
@@ -236,7 +251,7 @@ void dc_ex_drill_find_leftovers(struct dc_view *v, const json_t *export, const c
         if (!dc_is_owned_by(claim, object) || !may_hold_other_data(v, claim, ret))
             ret->import = object;
     }
-    /* One whose owner was removed is somebody's to keep. */
+    /* If a user removed a PVC's owner reference in order to keep it, do not wait for it. */
     json_array_foreach (claims, i, object)
         ret->remain |= has_drill_name(export, object) && strcmp(dc_name(object), name) != 0 &&
                        dc_find_owner(object, "Import");

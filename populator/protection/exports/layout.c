@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/layout.c - read the spec and status of a VolumeExport, and name its objects in a bucket. Field names: deploy/crds/volumeexports.yaml. */
+/*
+ * exports/layout.c - reads a VolumeExport's spec and status, and names its objects in a bucket.
+ * Field names are defined in deploy/crds/volumeexports.yaml.
+ */
 #include "exports/layout.h"
 
 #include <stdio.h>
@@ -23,7 +26,7 @@ bool dc_ex_is_of_workload(const json_t *export)
     return dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot");
 }
 
-/* "1h30m", as the CRD has checked it. */
+/* The CRD has validated the format, such as "1h30m". */
 int64_t dc_ex_ttl(const json_t *export)
 {
     const char *text = dc_json_str(export, "spec.ttlDuration");
@@ -92,7 +95,7 @@ const char *dc_ex_claim_name(const json_t *export, unsigned index, char ret[DC_E
                                      : dc_ex_volume_id(export, index, ret);
 }
 
-/* --- Where --- */
+/* --- Object locations --- */
 
 json_t *dc_ex_object_destination(const json_t *destination, const char *name)
 {
@@ -161,7 +164,7 @@ json_t *dc_ex_object_names(const json_t *export, enum dc_ex_objects which)
     const json_t *server;
     size_t i;
 
-    /* A plain backup without a mark is in the way too. */
+    /* An existing unencrypted backup without an owner marker is also a conflict. */
     if (!all && dc_ex_is_encrypted(export) &&
         json_array_append_new(names, json_string(DC_BACKUP_MANIFESTS)) != 0)
         return NULL;
@@ -177,7 +180,7 @@ json_t *dc_ex_object_names(const json_t *export, enum dc_ex_objects which)
     return dc_steal(names);
 }
 
-/* --- How far --- */
+/* --- Progress --- */
 
 const json_t *dc_ex_server(const json_t *export, unsigned index)
 {

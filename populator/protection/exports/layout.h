@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/layout.h - what a VolumeExport asks for, where its objects are in a bucket, and what its status has of them. Pure.
+ * exports/layout.h - pure accessors for a VolumeExport's spec and status, and the names of its
+ * objects in a bucket.
  *
- *     URL/.decant-owner         first: who writes here; chain/backup_names.h
- *     URL/VOLUME.zst            each volume, a disk or a tar of its files; with changesSince VOLUME.changes instead
- *     URL/VOLUME.decant-chain   where its blocks are: driver/backup/chain/names.h
- *     URL/manifests.yaml        last: with it, another cluster imports all of them
- *     URL/SNAPSHOT/...          the same of each snapshot of a schedule
+ *   URL/.decant-owner        the owner marker, written first (chain/backup_names.h)
+ *   URL/VOLUME.zst           a disk or a tar archive; VOLUME.changes if incremental
+ *   URL/VOLUME.decant-chain  the index of the volume's blocks (chain/names.h)
+ *   URL/manifests.yaml       what another cluster needs for a restore, written last
+ *   URL/SNAPSHOT/...         the same layout for each backup of a schedule
  *
- * Encrypted, the names of volumes and manifests end in ".age".
+ * Encrypted volumes and manifests have the suffix ".age".
  */
 #pragma once
 #include <stdint.h>
@@ -21,48 +22,59 @@
 const char *dc_ex_source_name(const json_t *export);
 bool dc_ex_is_of_claim(const json_t *export);
 bool dc_ex_is_of_workload(const json_t *export);
-/* spec.ttlDuration, in seconds. */
+/* Returns spec.ttlDuration in seconds. */
 int64_t dc_ex_ttl(const json_t *export);
-/* NULL: the volumes are offered for download. */
+/* Returns spec.destination, or NULL if the volumes are offered for download. */
 const json_t *dc_ex_destination(const json_t *export);
-/* Several volumes are stored, and manifests with them. */
+/* Returns true if the export uploads a WorkloadSnapshot's volumes and manifests. */
 bool dc_ex_stores_workload(const json_t *export);
 
 bool dc_ex_is_encrypted(const json_t *export);
-/* The name of its manifests in the bucket; static. */
+/* Returns the object name of the manifests, as a static string. */
 const char *dc_ex_manifests_name(const json_t *export);
 
-/* "export-" and the UID: also the Secret that is made for it. */
+/* An export's ID is "export-" plus its UID. A generated token Secret has the same name. */
 #define DC_EX_ID_SIZE (DC_UID_SIZE + 12)
 const char *dc_ex_id(const json_t *export, char ret[DC_EX_ID_SIZE]);
-/* How agents know one of its volumes: the same, and of a WorkloadSnapshot also a number. */
+/*
+ * Formats the ID by which agents know a volume: the export's ID, plus ".INDEX" for a
+ * WorkloadSnapshot.
+ */
 const char *dc_ex_volume_id(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE]);
-/* The claim that is read for it: the source, or the one that is made of a snapshot. */
+/*
+ * Returns the name of the PVC to read: the source itself, or the temporary PVC made from a
+ * snapshot.
+ */
 const char *dc_ex_claim_name(const json_t *export, unsigned index, char ret[DC_EX_ID_SIZE]);
 
-/* The destination of one object, as of an export of it alone: URL/NAME. NULL: out of memory. */
+/*
+ * Returns a copy of `destination` with "/name" appended to its URL, or NULL if out of memory.
+ */
 json_t *dc_ex_object_destination(const json_t *destination, const char *name);
-/* The same of the index of a volume, which its agent is told. */
+/*
+ * Returns the destination of a volume's block index, which is the URL that the agent receives.
+ */
 json_t *dc_ex_index_destination(const json_t *export, const char *volume);
 /*
- * And of what an Import reads: the compressed file if one object has all of it, else the index; of an encrypted one the index,
- * which its digest is of; of a locked one, the version of the index. stored: an element of status.push.volumes.
+ * Returns the location from which an Import restores `stored`, an entry of status.push.volumes.
+ * That is the compressed file for a plain full backup, the index for an incremental or
+ * encrypted one, and a specific version of the index for a locked one.
  */
 json_t *dc_ex_volume_destination(const json_t *export, const json_t *stored);
 /*
- * The names of all objects that the export may write, the manifests first; or of those which it has not begun to write, by its
- * status.
+ * Lists the names of the objects that the export may write, manifests first: either all, or
+ * only those that its status shows it has not started.
  */
 enum dc_ex_objects { DC_EX_ALL_OBJECTS, DC_EX_UNWRITTEN_OBJECTS };
 json_t *dc_ex_object_names(const json_t *export, enum dc_ex_objects which);
 
-/* Where the volume is attached; NULL: the status does not have it. */
+/* Returns the entry of status.servers that says where a volume is attached, or NULL. */
 const json_t *dc_ex_server(const json_t *export, unsigned index);
-/* What the status has of the volume's transfer; NULL: nothing yet. */
+/* Returns the volume's upload progress from status.push, or NULL. */
 const json_t *dc_ex_transfer(const json_t *export, unsigned index);
-/* Whether all volumes are there, by the status. */
+/* Returns true if the status shows that every volume is uploaded. */
 bool dc_ex_is_all_stored(const json_t *export);
-/* A time that a store has told, as one that can be written. */
+/* Clamps a time reported by an object store to the range that RFC 3339 can express. */
 int64_t dc_ex_bound_time(int64_t time_s);
-/* Seconds since 1970 in RFC 3339; NULL for 0. */
+/* Formats Unix seconds as an RFC 3339 string. Returns NULL for 0. */
 json_t *dc_ex_time_make(int64_t time_s);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/lock.c - the lock of a destination. Field names: deploy/crds/volumeexports.yaml. */
+/*
+ * exports/lock.c - a destination's S3 Object Lock settings. Field names are defined in
+ * deploy/crds/volumeexports.yaml.
+ */
 #include "exports/lock.h"
 
 #include <stdio.h>
@@ -13,9 +16,9 @@
 int64_t dc_ex_lock_duration(const json_t *export)
 {
     char *unit;
-    const int64_t n = /* "30d", as the CRD has checked it */
-        strtoll(dc_json_text_or_empty(export, "spec.destination.s3.objectLock.duration"), &unit,
-                10);
+    /* The CRD has validated the format, such as "30d". */
+    const int64_t n = strtoll(
+        dc_json_text_or_empty(export, "spec.destination.s3.objectLock.duration"), &unit, 10);
 
     return n * (*unit == 'd' ? 86400 : 3600);
 }

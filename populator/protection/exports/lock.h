@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/lock.h - spec.destination.s3.objectLock: what agents are told of it.
+ * exports/lock.h - passes spec.destination.s3.objectLock to the node agents.
  *
- * All objects of a backup get one date, which counts from the creation of the VolumeExport that stores it. So each try, on any
- * agent, asks for the same. Agents extend the locks of earlier objects that the backup needs: driver/export/push/lock.h.
- * A schedule extends those of the backups that it keeps: lock_renewal.h.
+ * All objects of a backup get the same retention date, counted from the creation of its
+ * VolumeExport, so retries on any agent agree. Agents also extend the locks of earlier objects
+ * that the backup depends on (driver/export/push/lock.h). A schedule renews the locks of the
+ * backups that it keeps (lock_renewal.h).
  */
 #pragma once
 #include "agents/source.h"
 #include "exports/controller.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 
-/* In seconds; 0: the export has no lock. */
+/* Returns the object lock's duration in seconds, or 0 if there is no lock. */
 int64_t dc_ex_lock_duration(const json_t *export);
-/* The same as its end, in seconds since 1970. */
+/* Returns when the object lock ends in Unix seconds, or 0 if there is no lock. */
 int64_t dc_ex_locked_until(const json_t *export);
-/* Give `to` the export's lock, if it has one; room has to live as long. */
+/* Sets to->lock if the export has an object lock. `room` stores it, and must outlive `to`. */
 void dc_ex_lock_message(const json_t *export, Decant__V1alpha1__ObjectLock *room,
                         Decant__V1alpha1__HttpSource *to);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/lock_renewal.c - extend the locks of the backups that a schedule keeps. Field names: deploy/crds/volumeexports.yaml. */
+/*
+ * exports/lock_renewal.c - extends the object locks of the backups that a schedule keeps. Field
+ * names are defined in deploy/crds/volumeexports.yaml.
+ */
 #include "exports/lock_renewal.h"
 
 #include <stdio.h>
@@ -10,7 +13,10 @@
 #include "exports/lock.h"
 #include "runtime/schedule/schedule.h"
 
-/* The end of the quarter that is n behind the present one. They count from the creation, so that exports take turns. */
+/*
+ * Returns the end of the nth renewal period after the current one. A period is a quarter of the
+ * lock duration, counted from the export's creation so that exports renew at different times.
+ */
 static int64_t find_quarter_end(const struct dc_view *v, const json_t *export, int64_t n)
 {
     const int64_t quarter_s = dc_ex_lock_duration(export) / 4;

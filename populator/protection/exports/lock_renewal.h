@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/lock_renewal.h - the backups that a schedule keeps stay locked.
+ * exports/lock_renewal.h - renews the S3 Object Locks of the backups that a schedule keeps.
  *
- * Time is cut into quarters of objectLock.duration. In each, all that stay are locked at least to the end of the next one:
+ * Time is divided into quarters of objectLock.duration. In each quarter, an agent extends every
+ * retained backup's lock to the end of the next quarter, and lockedUntil in status.snapshots is
+ * updated. So a lock always has a quarter left, and renewal delays the deletion of an outdated
+ * backup by at most half the duration.
  *
- *     an agent extends the locks in one folder -> its entry in status.snapshots gets that lockedUntil -> the next folder
- *
- * So a backup always has a quarter left, and one that becomes outdated waits for half the duration at most. One that is
- * needed by another goes first, so that lockedUntil holds of all that a recovery reads.
+ * A base is renewed before the backups that depend on it, so lockedUntil covers everything that
+ * a recovery reads.
  */
 #pragma once
 #include "exports/bucket.h"
@@ -19,19 +20,27 @@ struct dc_ex_locked_backup {
 };
 
 struct dc_ex_renewal {
-    struct dc_ex_locked_backup due;   /* "": none is */
-    struct dc_ex_locked_backup asked; /* last; if that has failed, the others go first */
-    struct dc_ex_locked_backup done;  /* last; the status may not have it yet */
+    /* The next backup to renew. Its name is "" if there is none. */
+    struct dc_ex_locked_backup due;
+    /* The last attempt. If it failed, other backups go first. */
+    struct dc_ex_locked_backup asked;
+    struct dc_ex_locked_backup done; /* The last success, which may not be in the status yet. */
     struct dc_ex_failure failure;
-    char problem[1000]; /* for people, until none is due; "": there is none */
+    char problem[1000]; /* The error to report until all renewals succeed, or "". */
 };
 
-/* In this order. False: the step was another's. */
+/*
+ * Call these three functions in order. This one handles a response, and returns false if it
+ * does not belong to a renewal.
+ */
 bool dc_ex_renewal_note_answer(struct dc_view *v, const json_t *export, struct dc_ex_renewal *r,
                                struct dc_ex_bucket *bucket);
-/* Brings lockedUntil up to date in list, the next status.snapshots. False: out of memory. */
+/*
+ * Updates lockedUntil in `list`, the new status.snapshots, and picks the next backup. Returns
+ * false if out of memory.
+ */
 bool dc_ex_renewal_advance(const struct dc_view *v, const json_t *export,
                            struct dc_ex_renewal *r, json_t *list);
-/* Ask for the next step, unless the outcome has one: storing and deleting go first. */
+/* Adds the next request unless `out` already has one, so storing and deleting take priority. */
 void dc_ex_renewal_act(struct dc_view *v, const json_t *export, struct dc_ex_renewal *r,
                        struct dc_ex_bucket *bucket, struct dc_outcome *out);

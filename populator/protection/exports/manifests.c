@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/manifests.c - define claims and workloads for another cluster, and write the document that imports a backup there.
+ * exports/manifests.c - builds the manifests that recreate PVCs and workloads in another
+ * cluster.
  *
- * Fields of virtual machines: kubevirt.io/api v1.6, core/v1/types.go. Ours: deploy/crds/volumeexports.yaml and imports.yaml.
+ * VM fields follow kubevirt.io/api v1.6, core/v1/types.go. Decant's fields are defined in
+ * deploy/crds/volumeexports.yaml and imports.yaml.
  */
 #include "exports/manifests.h"
 
@@ -23,10 +25,10 @@
 #include "runtime/names.h"
 #include "runtime/prune_marks.h"
 
-/* Room for one name of the longest kind, and for dozens of usual ones. */
+/* Enough for one name of maximum length, or dozens of typical ones. */
 #define MISSING_SIZE 1024
 
-/* --- Who uses a claim --- */
+/* --- Which PVCs a workload uses --- */
 
 static bool names_claim(const json_t *volumes, const char *claim)
 {
@@ -45,7 +47,10 @@ static int64_t count_replicas(const json_t *workload)
     return dc_json_at(workload, "spec.replicas") ? dc_json_int(workload, "spec.replicas") : 1;
 }
 
-/* Of a claim "TEMPLATE-SET-ORDINAL" of this StatefulSet; -1: it is none. */
+/*
+ * Returns the ordinal in a StatefulSet's PVC name, "TEMPLATE-SET-ORDINAL", or -1 for any other
+ * PVC.
+ */
 static int64_t find_ordinal(const json_t *set, const char *claim)
 {
     const char *name = dc_json_text_or_empty(set, "metadata.name"), *dash = strrchr(claim, '-');
@@ -65,7 +70,7 @@ static int64_t find_ordinal(const json_t *set, const char *claim)
     return -1;
 }
 
-/* Claims of a time with more replicas have no pod. */
+/* Returns false for PVCs left over from scaling down, which have no pod. */
 static bool is_of_replica(const json_t *set, const char *claim)
 {
     const int64_t first = dc_json_int(set, "spec.ordinals.start"),
@@ -74,7 +79,7 @@ static bool is_of_replica(const json_t *set, const char *claim)
     return ordinal >= first && ordinal < first + count_replicas(set);
 }
 
-/* With the strategy Manual, a new machine waits for a person. */
+/* A new VM with the run strategy Manual or Halted does not start by itself. */
 static bool starts_by_itself(const json_t *machine)
 {
     const char *strategy = dc_json_text_or_empty(machine, "spec.runStrategy");
@@ -83,19 +88,26 @@ static bool starts_by_itself(const json_t *machine)
            strcmp(strategy, "RerunOnFailure") == 0 || strcmp(strategy, "Once") == 0;
 }
 
-/* KubeVirt finds it by its label, and mounts it if a TPM or the UEFI variables are persistent. */
+/*
+ * KubeVirt finds a VM's state PVC by label, and mounts it if the TPM or the UEFI variables are
+ * persistent.
+ */
 static bool is_state_of(const json_t *machine, const json_t *claim)
 {
     const json_t *domain = dc_json_at(machine, "spec.template.spec.domain");
     const char *of = dc_json_label(claim, "persistent-state-for");
 
+    /* A preference can enable either. */
     return of && dc_json_text_is(machine, "metadata.name", of) &&
            (dc_json_bool(domain, "devices.tpm.persistent") ||
             dc_json_bool(domain, "firmware.bootloader.efi.persistent") ||
-            dc_json_at(machine, "spec.preference")); /* which may ask for both */
+            dc_json_at(machine, "spec.preference"));
 }
 
-/* Whether a pod comes for the claim when both are applied. workload: as it is defined; NULL: none. */
+/*
+ * Returns true if applying the workload's manifest starts a pod that uses the PVC. `workload`
+ * may be NULL.
+ */
 static bool gets_pod(const json_t *workload, const json_t *claim)
 {
     const char *kind = dc_json_text_or_empty(workload, "kind");
@@ -110,7 +122,10 @@ static bool gets_pod(const json_t *workload, const json_t *claim)
            (in_template || is_of_replica(workload, name));
 }
 
-/* The scheduler places a claim that gets a pod. Others are filled at once, and those of one later pod on one node. */
+/*
+ * If a pod will use the PVC, the scheduler places it. Other PVCs are populated immediately,
+ * with those of one replica on the same node.
+ */
 static bool note_placement(json_t *claim, const json_t *workload)
 {
     json_t *notes = dc_json_at(claim, "metadata.annotations");
@@ -126,9 +141,9 @@ static bool note_placement(json_t *claim, const json_t *workload)
            dc_json_put(notes, DC_NOTE_PLACEMENT, json_sprintf("%s/%" PRId64, name, replica));
 }
 
-/* --- Claims --- */
+/* --- PVCs --- */
 
-/* The class is that of the other cluster. */
+/* storageClassName is omitted, so that the target cluster's default applies. */
 json_t *dc_ex_claim_define(const char *name, const json_t *claim)
 {
     return json_pack("{ss ss s{ss s{ss}} s{sO* sO* s{s{sO}} s{ss ss ss}}}", "apiVersion", "v1",
@@ -162,7 +177,10 @@ bool dc_ex_copy_marks(json_t *metadata, const char *member, json_t *from)
     return json_object_size(to) > 0 || json_object_del(metadata, member) == 0;
 }
 
-/* What the snapshot lacks of the workload. A long list is cut: it stands on each claim. */
+/*
+ * Annotates a PVC with the volumes that the snapshot excludes. A long list is truncated,
+ * because every PVC carries it.
+ */
 static bool note_missing(json_t *notes, const json_t *snapshot)
 {
     const json_t *excluded = dc_json_at(snapshot, "status.excludedVolumes"), *volume;
@@ -182,7 +200,10 @@ static bool note_missing(json_t *notes, const json_t *snapshot)
     return !text[0] || dc_json_put(notes, DC_NOTE_NOT_EXPORTED, json_string(text));
 }
 
-/* The driver may have made the volume larger than was asked for, and its files may need that. */
+/*
+ * Raises the size to restoreSize. The driver may have provisioned more than requested, and the
+ * files may need that space.
+ */
 static bool fit_snapshot(json_t *claim, const json_t *volume)
 {
     json_t *requests = dc_json_at(claim, "spec.resources.requests");
@@ -191,7 +212,10 @@ static bool fit_snapshot(json_t *claim, const json_t *volume)
            json_object_set(requests, "storage", json_object_get(volume, "restoreSize")) == 0;
 }
 
-/* Takes original. One that an earlier recovery has left is not true of this cluster. */
+/*
+ * Stores `original` in the DC_NOTE_ORIGINAL annotation, replacing a stale one from an earlier
+ * recovery. Takes ownership of `original`.
+ */
 static bool note_original(json_t *object, json_t *original)
 {
     dc_autojson json_t *owned = original;
@@ -204,7 +228,7 @@ static bool note_original(json_t *object, json_t *original)
                         DC_NOTE_ORIGINAL, json_string(text)));
 }
 
-/* Separated by commas. NULL: there are none. */
+/* Returns the snapshot's indications as a comma-separated string, or NULL if there are none. */
 static json_t *list_indications(const json_t *snapshot)
 {
     static const char *const unfrozen[] = {"Online", "NoGuestAgent", "HooksNotAllowed",
@@ -233,7 +257,10 @@ static json_t *describe_original(const json_t *snapshot, const json_t *claim)
         dc_json_annotation(claim, DC_NOTE_LINEAGE), "indications", list_indications(snapshot));
 }
 
-/* For manifests that are applied as they are. A scheduled backup has its snapshot's name. */
+/*
+ * Annotates the PVC with the backup that it descends from, in case the manifests are applied
+ * directly. A scheduled backup has its snapshot's name.
+ */
 static bool note_lineage(json_t *claim, const json_t *snapshot)
 {
     return !dc_json_at(snapshot, "status.schedule") ||
@@ -241,7 +268,7 @@ static bool note_lineage(json_t *claim, const json_t *snapshot)
                        dc_recovery_lineage(claim, dc_name(snapshot), dc_name(snapshot)));
 }
 
-/* volume: one of status.volumes of the WorkloadSnapshot. */
+/* Builds the PVC manifest for an entry of the WorkloadSnapshot's status.volumes. */
 static json_t *define_volume(const json_t *snapshot, const json_t *volume,
                              const json_t *workload)
 {
@@ -271,7 +298,7 @@ static bool has_claim(const json_t *snapshot, const char *name)
     return dc_json_find(dc_json_at(snapshot, "status.volumes"), "claimName", name) != NULL;
 }
 
-/* Another volume of a pod becomes one of a claim in the export. */
+/* Replaces the volume source `member` with a reference to an exported PVC. */
 static bool use_claim(json_t *volume, const char *member, const char *claim)
 {
     json_t *made = json_pack("{ss sO*}", "claimName", claim, "hotpluggable",
@@ -291,22 +318,28 @@ static bool clean_set(json_t *set)
         (void)json_object_set(classes, dc_name(template),
                               dc_json_at(template, "spec.storageClassName"));
         (void)json_object_del(json_object_get(template, "spec"), "storageClassName");
-        (void)json_object_del(template, "status"); /* both may be absent */
+        (void)json_object_del(template, "status"); /* May be absent. */
     }
     return note_original(set, classes);
 }
 
-/* Claims that are made with the pod belong to it; those here are there before. */
+/*
+ * Makes a pod's manifest portable. Ephemeral volumes become PVC references, because their
+ * restored PVCs exist before the pod does.
+ */
 static bool clean_pod(json_t *pod, const json_t *snapshot)
 {
     json_t *spec = json_object_get(pod, "spec"), *volume;
     size_t i;
 
-    /* The scheduler's; what a new pod must not have; what admission refuses if it computes another value. */
-    (void)json_object_del(spec, "nodeName"); /* all may be absent */
+    /*
+     * The scheduler sets nodeName, a new pod may not have ephemeralContainers, and admission
+     * rejects a priority that differs from its own result.
+     */
+    (void)json_object_del(spec, "nodeName"); /* May be absent. */
     (void)json_object_del(spec, "ephemeralContainers");
     (void)json_object_del(spec, "priority");
-    /* With it, a ReplicaSet would adopt the pod, and delete it as one too many. */
+    /* With this label, a ReplicaSet would adopt the pod and delete it as surplus. */
     (void)json_object_del(dc_json_at(pod, "metadata.labels"), "pod-template-hash");
     json_array_foreach (json_object_get(spec, "volumes"), i, volume) {
         dc_autojson json_t *claim =
@@ -321,7 +354,10 @@ static bool clean_pod(json_t *pod, const json_t *snapshot)
     return true;
 }
 
-/* Its DataVolumes would fill the claims again, and from sources of this cluster. */
+/*
+ * Replaces a VM's DataVolumes with PVC references. They would populate the PVCs again, from
+ * sources in the original cluster.
+ */
 static bool clean_machine(json_t *machine, const json_t *snapshot)
 {
     json_t *spec = json_object_get(machine, "spec"), *volume;
@@ -340,15 +376,16 @@ static bool clean_machine(json_t *machine, const json_t *snapshot)
             (void)json_array_remove(templates, i - 1);
     if (templates && json_array_size(templates) == 0)
         (void)json_object_del(spec, "dataVolumeTemplates");
-    /* Of a ControllerRevision, which this cluster alone has. */
+    /* These names refer to ControllerRevisions that exist only in this cluster. */
     (void)json_object_del(json_object_get(spec, "instancetype"), "revisionName");
     (void)json_object_del(json_object_get(spec, "preference"), "revisionName");
     return true;
 }
 
 /*
- * KubeVirt runs a machine by the ControllerRevision that its spec names, and then looks for no instance type or preference of
- * that name (pkg/instancetype/find). The revision has to be there first. Its name is the one that a WorkloadRestore gives it.
+ * Adds a ControllerRevision ahead of the VM, named as a WorkloadRestore would name it. If the
+ * VM references a revision, KubeVirt does not need the instance type or preference itself
+ * (pkg/instancetype/find).
  */
 static bool add_revision(json_t *all, json_t *machine, const json_t *snapshot,
                          const json_t *recorded)
@@ -371,7 +408,10 @@ static bool add_revision(json_t *all, json_t *machine, const json_t *snapshot,
                               json_object_get(recorded, "data"), "revision", 0)) == 0;
 }
 
-/* KubeVirt had no revision of it, so the machine gets whatever has that name. An earlier recovery's note is not true of this one. */
+/*
+ * Annotates a VM whose instance type or preference has no ControllerRevision, and so is backed
+ * up only by name. Removes a stale annotation from an earlier recovery.
+ */
 static bool note_missing_revisions(json_t *machine)
 {
     const json_t *spec = json_object_get(machine, "spec");
@@ -381,8 +421,8 @@ static bool note_missing_revisions(json_t *machine)
     bool preference =
         json_object_get(spec, "preference") && !dc_json_str(spec, "preference.revisionName");
 
-    (void)json_object_del(json_object_get(metadata, "annotations"),
-                          DC_NOTE_NOT_EXPORTED); /* may be absent */
+    /* May be absent. */
+    (void)json_object_del(json_object_get(metadata, "annotations"), DC_NOTE_NOT_EXPORTED);
     if (!metadata || (!type && !preference))
         return true;
     return (json_object_get(metadata, "annotations") ||
@@ -428,7 +468,7 @@ json_t *dc_ex_workload_define(const json_t *snapshot)
                : NULL;
 }
 
-/* --- The document in a bucket --- */
+/* --- manifests.yaml --- */
 
 json_t *dc_ex_exact_make(const json_t *destination, bool is_tree, uint64_t size)
 {
@@ -444,7 +484,10 @@ json_t *dc_ex_exact_make(const json_t *destination, bool is_tree, uint64_t size)
                      is_tree || size == 0 ? NULL : json_integer((json_int_t)size));
 }
 
-/* An earlier controller may have stored the volume, and recorded only what kind it is. */
+/*
+ * Uses the recorded `exact` if there is one. An older controller may have recorded only the
+ * content type.
+ */
 static json_t *make_exact(const json_t *export, const json_t *volume, bool tree)
 {
     const json_t *content = dc_json_find(dc_json_at(export, "status.contents"), "name",
@@ -471,7 +514,10 @@ static json_t *make_import(const json_t *export, const json_t *volume)
                      json_object_get(from, "encryption"));
 }
 
-/* Whoever finds the backup may have nothing else. A text that is too long fails with the first document. */
+/*
+ * Writes warnings as YAML comments, since the backup may be all that its reader has. The caller
+ * checks for buffer overflow.
+ */
 static void add_warnings(struct dc_buf *text, const json_t *export)
 {
     const json_t *all = dc_json_at(export, "status.definitions");
@@ -503,7 +549,10 @@ static void add_warnings(struct dc_buf *text, const json_t *export)
     }
 }
 
-/* The files of a full file system do not fit into a new one of the same size. */
+/*
+ * Enlarges the PVC if needed, because the files of a full file system do not fit into a new one
+ * of the same size.
+ */
 static bool fit_files(json_t *claim, const json_t *volume)
 {
     json_t *requests = dc_json_at(claim, "spec.resources.requests");
@@ -537,7 +586,7 @@ static json_t *collect_objects(const json_t *export)
     return dc_steal(all);
 }
 
-/* False: they do not fit. */
+/* Returns false if the documents exceed the buffer's limit. */
 static bool add_documents(struct dc_buf *documents, const struct dc_buf *first,
                           const json_t *all)
 {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/outcome.c - what the outcomes of serving, pushing and scheduling have in common: failures, Ready, and waking. */
+/*
+ * exports/outcome.c - helpers shared by the export reconcilers: failures, the Ready condition
+ * and timers.
+ */
 #include <stdio.h>
 
 #include "base/num.h"

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/plan.c - the decisions that bring one volume to an agent or a worker pod, and take it away again. */
+/*
+ * exports/plan.c - decides when to attach a volume to an agent or worker pod, and when to
+ * release it.
+ */
 #include "exports/plan.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 
-#define ATTACH_S 1   /* how often an agent is asked while it attaches the volume */
-#define COPY_S   600 /* how often it is checked whether a copy is late */
+#define ATTACH_S 1   /* The polling interval while an agent attaches the volume. */
+#define COPY_S   600 /* How often to check whether a snapshot copy has stalled. */
 
 void dc_ex_plan_report(struct dc_ex_plan *p, enum dc_ex_phase phase, const char *reason,
                        const char *fmt, ...)
@@ -36,7 +39,7 @@ bool dc_ex_waits_for_retry(const struct dc_ex_observed *o, struct dc_ex_plan *p)
     return true;
 }
 
-/* --- Letting go --- */
+/* --- Releasing the volume --- */
 
 void dc_ex_plan_release(const struct dc_ex_observed *o, struct dc_ex_plan *p)
 {
@@ -62,7 +65,7 @@ void dc_ex_plan_end(const struct dc_ex_observed *o, int64_t delete_s, struct dc_
         p->action = DC_EX_DELETE;
 }
 
-/* --- The claim --- */
+/* --- The PVC --- */
 
 static void copy_snapshot(const struct dc_ex_observed *o, struct dc_ex_plan *p)
 {
@@ -160,9 +163,11 @@ static bool keep_attached(const struct dc_ex_observed *o, int64_t poll_s, struct
         p->action = DC_EX_START;
         return false;
     }
-    p->unknown = o->served == DC_EX_UNKNOWN; /* an earlier controller's may be served already */
+    /* After a controller restart, the agent may already be serving the volume. */
+    p->unknown = o->served == DC_EX_UNKNOWN;
     p->wake_s = o->asked_s + (readable ? poll_s : ATTACH_S);
-    if (p->unknown || o->now_s >= p->wake_s || o->now_s < o->asked_s /* the clock was set */)
+    if (p->unknown || o->now_s >= p->wake_s ||
+        o->now_s < o->asked_s /* The clock was set back. */)
         p->action = DC_EX_START;
     return readable;
 }
@@ -170,8 +175,9 @@ static bool keep_attached(const struct dc_ex_observed *o, int64_t poll_s, struct
 /* --- Worker pods --- */
 
 /*
- * Whether what is served cannot go on under its generation. A pod that was lost is followed by another one of the same,
- * unless that was before this controller began: then nobody has watched who used the claim.
+ * Returns true if the export needs a new generation. A lost pod is replaced within the same
+ * generation, unless it was lost before this controller started, when nothing was watching for
+ * writers.
  */
 static bool ends_generation(const struct dc_ex_observed *o)
 {
@@ -201,7 +207,7 @@ static bool run_worker(const struct dc_ex_observed *o, int64_t poll_s, struct dc
             dc_ex_plan_report(p, DC_EX_PENDING, "Starting",
                               "waiting for the previous worker pod to terminate");
     } else if (w->generation != generation || w->outdated || w->state == DC_WORKER_ENDED) {
-        (void)dc_ex_waits_for_retry(o, p); /* the status goes on saying why */
+        (void)dc_ex_waits_for_retry(o, p); /* Keep reporting the last failure. */
         p->action = DC_EX_REPLACE_POD;
     } else if (w->state == DC_WORKER_WAITS) {
         if (w->reason[0])

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/plan.h - what is next for one volume of an export. Pure functions, of which serve.c and push.c make their plans.
+ * exports/plan.h - pure functions that decide the next step for one exported volume. serve.c
+ * and push.c build on them.
  *
- *     the claim is bound and nobody uses it -> a node is chosen and recorded in the status
- *         -> its agent attaches the volume -> it is read -> the agent lets go
+ * Once the PVC is bound and unused, a node is chosen and recorded in the status. Its agent
+ * attaches, reads and detaches the volume. If no agent can read it, a worker pod does (see
+ * worker.c), and the scheduler chooses the node.
  *
- * Where no agent can read the volume, a worker pod takes its place: see worker.c. The scheduler chooses the node then.
- *
- * Each time that somebody may have written the volume, it is exported again with a higher generation: downloads that began
- * before do not go on with other data.
+ * Whenever the volume may have been written, it is exported again with a higher generation, so
+ * that a download never mixes old and new data.
  */
 #pragma once
 #include <stdbool.h>
@@ -19,80 +19,87 @@
 
 #define DC_EX_TEXT_SIZE 640
 
-/* What the agent does, as far as this controller has heard. */
+/* The agent's state for a volume, as last reported to this controller. */
 enum dc_ex_served {
-    DC_EX_UNKNOWN,  /* it was not asked yet                  */
-    DC_EX_STARTING, /* it attaches the volume                */
+    DC_EX_UNKNOWN,  /* The agent has not been asked yet. */
+    DC_EX_STARTING, /* The agent is attaching the volume. */
     DC_EX_READABLE,
-    DC_EX_STOPPED, /* nothing of the volume is on that node */
+    DC_EX_STOPPED, /* The agent has released the volume. */
 };
 
-/* The worker pod of a volume, with its claim and PersistentVolume. */
+/* The state of a volume's worker pod, with its PVC and PV. */
 struct dc_ex_worker {
-    bool remains;   /* its pod, claim or second volume is there */
-    bool wanted;    /* it serves the volume, and no agent                             */
-    bool removable; /* one of the three exists, and is not being deleted yet          */
-    bool stale;     /* claim or PersistentVolume are of no use: all three have to go  */
+    bool remains;   /* The pod, PVC or PV exists. */
+    bool wanted;    /* A worker pod reads the volume instead of a node agent. */
+    bool removable; /* The pod, PVC or PV exists and is not being deleted. */
+    bool stale;     /* The PVC or PV is unusable, so all three objects must be deleted. */
     enum dc_worker_state state;
     bool going, outdated;
-    bool awaits_clone;            /* The driver is cloning the Block volume for the pod. */
-    int64_t generation;           /* for which the pod was made */
-    const char *node;             /* on which it runs           */
-    const char *reason, *message; /* why it does not; "": nothing is wrong */
+    bool awaits_clone;  /* The driver is cloning the Block volume for the pod. */
+    int64_t generation; /* The export generation for which the pod was created. */
+    const char *node;   /* The pod's node. */
+    /* Why the pod is not running, or "". */
+    const char *reason, *message;
 };
 
-/* Texts are borrowed, and never NULL. Times are in seconds since 1970. */
+/*
+ * The observed state of one volume. Strings are borrowed and, unless noted, never NULL. Times
+ * are Unix seconds.
+ */
 struct dc_ex_observed {
     int64_t now_s;
 
     const char *claim;
-    const char *snapshot; /* of which the claim is made, with its kind; "": of none  */
-    const char *obstacle, *obstacle_text; /* why it cannot be made yet; "": it can */
+    /* The kind and name of the source snapshot, or "" for a PVC source. */
+    const char *snapshot;
+    /* Why the temporary PVC cannot be created yet, or "". */
+    const char *obstacle, *obstacle_text;
     bool exists, bound;
-    const char *copy_trouble; /* what its fill last warned of, while that lasts; "": nothing */
-    bool copy_has_failed;     /* ... and it waits for a person */
-    bool has_own_copy; /* the claim is one that we have made from a snapshot, and may delete */
-    bool copy_is_late; /* the claim that is made of a snapshot is not bound after hours */
-    const char *unsupported; /* why nobody can read the volume; "": somebody can */
-    const char *user;        /* a pod that uses the claim; "": none           */
+    const char *copy_trouble; /* The current error in populating the temporary PVC, or "". */
+    bool copy_has_failed;     /* Populating the temporary PVC failed and needs user action. */
+    bool has_own_copy;        /* We created the PVC from a snapshot and may delete it. */
+    bool copy_is_late;        /* The temporary PVC was created hours ago. */
+    const char *unsupported;  /* Why the volume cannot be exported, or "". */
+    const char *user;         /* A pod that uses the PVC, or "". */
 
-    /* As the status has it. */
-    const char *node; /* "": it is attached nowhere */
+    /* From status.servers. */
+    const char *node; /* "" if the volume is not attached. */
     int64_t generation;
 
-    const char *agents;  /* for advice: what runs them */
-    const char *choice;  /* a node whose agent reaches the volume; "": none   */
-    bool agent_ready;    /* that of `node`                                    */
-    bool node_gone;      /* `node` is out of use for good                     */
-    const char *silence; /* Why that agent has long been unreachable, or NULL. */
+    const char *agents;  /* The workload that runs the agents, for error messages. */
+    const char *choice;  /* A node whose agent can attach the volume, or "". */
+    bool agent_ready;    /* The agent on `node` is ready. */
+    bool node_gone;      /* `node` is permanently unavailable. */
+    const char *silence; /* The error if the agent has been unreachable for a while, or NULL. */
     struct dc_ex_worker worker;
     enum dc_ex_served served;
-    int64_t asked_s; /* when the agent last said so */
-    bool outdated;   /* it has to begin again: the volume was written, or has another token */
+    int64_t asked_s; /* When the agent last reported its state. */
+    /* The export must restart, because the volume was written or the token changed. */
+    bool outdated;
 
-    /* With a destination. */
-    bool verifies;    /* READABLE: it is there, and is read back */
-    int64_t stored_s; /* when all of it was there; 0: not yet    */
+    /* Only for exports with a destination. */
+    bool verifies;    /* The upload is complete and is being read back. */
+    int64_t stored_s; /* When the upload finished, or 0. */
 
-    /* The last try has failed. */
-    const char *failure, *failure_text; /* "": none has */
-    int64_t retry_s;                    /* when to try again */
+    /* The failure of the last attempt. */
+    const char *failure, *failure_text; /* `failure` is "" if there was none. */
+    int64_t retry_s;                    /* When to retry. */
 };
 
 enum dc_ex_action {
     DC_EX_REST,
-    DC_EX_COPY,  /* make the claim from the snapshot */
-    DC_EX_START, /* or ask how it goes */
+    DC_EX_COPY,  /* Create the temporary PVC from the snapshot. */
+    DC_EX_START, /* Start the export on the agent, or poll it. */
     DC_EX_STOP,
-    DC_EX_CREATE_WORKER, /* the next of its objects that is missing */
-    DC_EX_REPLACE_POD,   /* delete the pod alone */
-    DC_EX_REMOVE_WORKER, /* the next of its objects that is there */
-    DC_EX_DELETE_COPY,   /* the claim that was made from a snapshot */
-    DC_EX_DELETE,        /* the export */
-    /* Of serve.c. */
+    DC_EX_CREATE_WORKER, /* Create the worker's next missing object. */
+    DC_EX_REPLACE_POD,   /* Delete only the worker pod. */
+    DC_EX_REMOVE_WORKER, /* Delete the worker's next remaining object. */
+    DC_EX_DELETE_COPY,   /* Delete the temporary PVC. */
+    DC_EX_DELETE,        /* Delete the VolumeExport. */
+    /* Only for downloads. */
     DC_EX_READ_TOKEN,
     DC_EX_MAKE_TOKEN,
-    /* Of push.c. */
+    /* Only for exports with a destination. */
     DC_EX_READ_LOGIN,
     DC_EX_RESERVE_FOLDER,
     DC_EX_STORE_MANIFESTS,
@@ -102,33 +109,36 @@ enum dc_ex_phase {
     DC_EX_PENDING,
     DC_EX_READY,
     DC_EX_TERMINATED,
-    DC_EX_RUNNING,   /* it is being stored at its destination */
-    DC_EX_SUCCEEDED, /* it is there                           */
+    DC_EX_RUNNING,   /* The upload is in progress. */
+    DC_EX_SUCCEEDED, /* The upload is complete. */
 };
 
 struct dc_ex_plan {
-    enum dc_ex_action action; /* after the status is as below */
-    bool unknown;             /* the status stays as it is until the action has told more */
+    enum dc_ex_action action; /* Taken after the status has been stored. */
+    bool unknown; /* Leave the status unchanged until the action returns more information. */
     enum dc_ex_phase phase;
-    const char *reason; /* static, or of the observation */
+    const char *reason; /* Static, or borrowed from the observation. */
     char message[DC_EX_TEXT_SIZE];
-    const char *node; /* for the status */
+    const char *node; /* The node to record in the status. */
     int64_t generation;
-    int64_t wake_s; /* when to look again, if nothing happens */
+    int64_t wake_s; /* When to reconcile again at the latest. */
 };
 
-/* A plan that does nothing, and says that the volume is being attached. */
+/* Initialises a plan with no action and the reason "Starting". */
 void dc_ex_plan_begin(const struct dc_ex_observed *o, struct dc_ex_plan *ret);
 void dc_ex_plan_report(struct dc_ex_plan *p, enum dc_ex_phase phase, const char *reason,
                        const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 
-/* True: the last try has failed, the next one is later, and the plan says so. */
+/* Returns true, and reports the last failure in the plan, if it is too early to retry. */
 bool dc_ex_waits_for_retry(const struct dc_ex_observed *o, struct dc_ex_plan *p);
-/* False: the claim can be exported now. */
+/* Returns true, and reports why in the plan, if the PVC cannot be exported yet. */
 bool dc_ex_waits_for_claim(const struct dc_ex_observed *o, struct dc_ex_plan *p);
-/* Have an agent or a worker pod read the volume. True: it does, and is asked how it goes every poll_s. */
+/*
+ * Plans attaching the volume to an agent or worker pod. Returns true once it is readable; it is
+ * then polled every `poll_s` seconds.
+ */
 bool dc_ex_plan_attach(const struct dc_ex_observed *o, int64_t poll_s, struct dc_ex_plan *p);
-/* Nothing is to be read: the agent lets go of the volume, if it has it, or the worker pod goes. */
+/* Plans detaching the volume from its agent, or removing its worker pod. */
 void dc_ex_plan_release(const struct dc_ex_observed *o, struct dc_ex_plan *p);
-/* The same, and at delete_s the export is deleted. */
+/* Like dc_ex_plan_release(), but also deletes the export at `delete_s`. */
 void dc_ex_plan_end(const struct dc_ex_observed *o, int64_t delete_s, struct dc_ex_plan *p);

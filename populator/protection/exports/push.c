@@ -18,21 +18,24 @@
 #include "recovery/volumes.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 
-/* How often an agent is asked while it stores a volume. */
+/* The polling interval while an agent uploads a volume. */
 #define POLL_S 3
 
-/* Hours may pass while the volumes are stored, so the folder is looked at again before the manifests. */
+/*
+ * Uploading the volumes can take hours, so ownership of the prefix is checked again before
+ * storing the manifests.
+ */
 enum folder { FOLDER_UNKNOWN, FOLDER_FOR_VOLUMES, FOLDER_FOR_MANIFESTS };
 
 struct state {
-    struct dc_ex_memories volumes; /* first member */
+    struct dc_ex_memories volumes; /* Must be the first member. */
     struct dc_ex_bucket bucket;
-    enum folder folder; /* it was found to be the export's own, and nothing has failed since */
-    unsigned probes;    /* see released_agent.h */
-    bool unmarked;      /* the folder was only probed */
-    int64_t complete_s; /* when the manifests were there; 0: not yet */
+    enum folder folder; /* How far ownership of the prefix is confirmed. Failures reset it. */
+    unsigned probes;    /* The number of the next probe, or 0; see released_agent.h. */
+    bool unmarked;      /* The prefix was only probed and has no owner marker. */
+    int64_t complete_s; /* When the manifests were stored, or 0. */
     struct dc_ex_application application;
-    bool found_manifests; /* the folder has others than were to be stored */
+    bool found_manifests; /* The prefix already contains different manifests. */
 };
 
 /* --- The plan --- */
@@ -81,7 +84,7 @@ static void plan_transfer(const struct dc_ex_observed *o, const struct dc_ex_pus
                           "the volume is being stored at its destination");
 }
 
-/* This volume is there; the export ends with the manifests. */
+/* Plans for a volume that is uploaded while the manifests are not yet. */
 static void plan_manifests(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
                            bool is_due, struct dc_ex_plan *plan)
 {
@@ -125,7 +128,10 @@ void dc_ex_plan_push(const struct dc_ex_observed *o, const struct dc_ex_pushing 
         plan_end(o, p, ret);
 }
 
-/* An export that cannot copy all its volumes leaves nothing in the bucket. */
+/*
+ * Reserves the prefix only once all temporary PVCs are bound, so that a failed copy leaves
+ * nothing in the bucket.
+ */
 static void defer_folder(struct dc_ex_export *x)
 {
     bool copies = false;
@@ -140,14 +146,17 @@ static void defer_folder(struct dc_ex_export *x)
 
 /* --- status.push --- */
 
-/* Of one volume; before: what the status has of it. NULL: nothing is known yet. */
+/*
+ * Builds one volume's progress from its previous status, `before`. Returns NULL if nothing is
+ * known yet.
+ */
 static json_t *describe_transfer(const struct dc_ex_volume *volume, const json_t *before)
 {
     const struct dc_ex_memory *m = volume->memory;
     const int64_t stored_s = volume->observed.stored_s;
     char percent[8] = "100%";
 
-    if (dc_json_str(before, "completionTime")) /* an earlier controller may have seen it */
+    if (dc_json_str(before, "completionTime")) /* It may predate a restart. */
         return json_deep_copy(before);
     if (stored_s == 0 && m->size == 0)
         return before ? json_deep_copy(before) : NULL;
@@ -196,7 +205,7 @@ static json_int_t sum_up(const json_t *volumes, const char *field)
     return sum;
 }
 
-/* Each volume counts as much as another, since the sizes of some are not known yet. */
+/* Volumes are weighted equally, because some sizes are not known yet. */
 static unsigned average_progress(const json_t *volumes)
 {
     const json_t *volume;
@@ -208,7 +217,10 @@ static unsigned average_progress(const json_t *volumes)
     return (unsigned)(sum / DC_MAX(json_array_size(volumes), 1u));
 }
 
-/* Once, as the snapshot may be deleted before the export is. NULL: it lacks none. */
+/*
+ * Lists the PVCs that the snapshot lacks, or returns NULL. A recorded list is kept, because the
+ * snapshot may be deleted before the export.
+ */
 static json_t *list_missing(const json_t *before, const json_t *snapshot)
 {
     json_t *names = json_object_get(before, "missingVolumes"), *volume;
@@ -358,7 +370,10 @@ void dc_ex_note_transfer(struct dc_ex_memory *m, const Decant__V1alpha1__ExportS
     }
 }
 
-/* An agent of version 0.1 can neither lock nor encrypt, and is not asked. status: NULL if there is no answer, or no lock. */
+/*
+ * Records a failure and returns true if the requested lock or encryption is not assured.
+ * Version 0.1 agents support neither. `status` is NULL if there is no response or no lock.
+ */
 static bool lacks_protection(const struct dc_view *v,
                              const Decant__V1alpha1__ExportStatus *status,
                              struct dc_ex_memory *m)
@@ -393,13 +408,17 @@ static void note_pushing(const struct dc_view *v, const json_t *export, struct s
     if (!answered)
         return;
     dc_ex_note_transfer(m, &status, dc_ex_now(v));
-    if (status.phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED) { /* these may be why */
+    /* Recheck the likely causes. */
+    if (status.phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED) {
         s->bucket.has_login = false;
         s->folder = FOLDER_UNKNOWN;
     }
 }
 
-/* What a pod has written meanwhile may be missing at the destination: then only a later generation counts. */
+/*
+ * If a pod used the PVC during the upload, the upload may lack its writes and does not count as
+ * complete.
+ */
 static void observe_transfer(const json_t *export, unsigned index, struct dc_ex_volume *volume)
 {
     const struct dc_ex_memory *m = volume->memory;
@@ -411,9 +430,9 @@ static void observe_transfer(const json_t *export, unsigned index, struct dc_ex_
         o->stored_s = m->transfer.done_s;
 }
 
-/* --- The folder --- */
+/* --- Reserving the prefix --- */
 
-/* As BackupRecord.lineages. NULL: out of memory. */
+/* Builds the strings for BackupRecord.lineages. Returns NULL if out of memory. */
 static json_t *list_lineages(const json_t *definitions)
 {
     dc_autojson json_t *all = json_array();
@@ -431,7 +450,10 @@ static json_t *list_lineages(const json_t *definitions)
     return dc_steal(all);
 }
 
-/* The status has to name the volumes first: the mark gets the names of their objects, once. */
+/*
+ * Waits until the status lists the volumes, because the owner marker is written once and must
+ * list all their objects.
+ */
 static void reserve_folder(struct dc_view *v, const json_t *export, struct state *s,
                            struct dc_ex_failure *failure, struct dc_outcome *out)
 {
@@ -467,7 +489,10 @@ static void reserve_folder(struct dc_view *v, const json_t *export, struct state
 static void grant_folder(const json_t *export, struct state *s)
 {
     s->folder = dc_ex_is_all_stored(export) ? FOLDER_FOR_MANIFESTS : FOLDER_FOR_VOLUMES;
-    /* Failures in a row go on counting: the push may be what fails. */
+    /*
+     * Keep the failure count for the backoff, since the upload itself may be what keeps
+     * failing.
+     */
     for (unsigned i = 0; i < s->volumes.n; i++) {
         struct dc_ex_failure *failure = &s->volumes.all[i].failure;
 
@@ -601,7 +626,7 @@ static void note_manifests(struct dc_view *v, struct state *s, struct dc_ex_fail
     if (s->found_manifests)
         return;
     if (!dc_ex_note_call(v, &s->bucket, NULL, failure)) {
-        if (s->bucket.outdated == 0) /* else the next agent is asked the same */
+        if (s->bucket.outdated == 0) /* Otherwise retry with the next agent. */
             s->folder = FOLDER_UNKNOWN;
         return;
     }

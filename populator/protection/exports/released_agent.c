@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/released_agent.c - StartFill and ProbeSource for agents that answer UNIMPLEMENTED to StartExport and ReserveFolder. */
+/*
+ * exports/released_agent.c - StartFill and ProbeSource for agents that answer UNIMPLEMENTED to
+ * StartExport and ReserveFolder.
+ */
 #include "exports/released_agent.h"
 
 #include "base/num.h"
@@ -17,7 +20,10 @@ void dc_ex_released_start(const struct dc_view *v, const struct dc_agent_pod *ag
     dc_call_agent(out, c->agents, agent, "StartFill", &released.request.base, timeout_ms);
 }
 
-/* The manifests may be its own once the status says that they are being stored. NULL: out of memory. */
+/*
+ * Lists the objects that must not exist. The manifests may be ours once
+ * status.push.storingManifests is set. Returns NULL if out of memory.
+ */
 static const json_t *list_probed(struct dc_view *v, const json_t *export)
 {
     dc_autojson json_t *names = dc_ex_object_names(export, DC_EX_UNWRITTEN_OBJECTS);
@@ -31,7 +37,7 @@ static const json_t *list_probed(struct dc_view *v, const json_t *export)
     return dc_view_hold(v, dc_steal(names));
 }
 
-/* The list may have become shorter. */
+/* Clamps the index, because the list may have shrunk since the last probe. */
 static const char *name_probe(const json_t *names, unsigned probe)
 {
     return json_string_value(
@@ -68,7 +74,9 @@ const char *dc_ex_released_note_probe(struct dc_view *v, const json_t *export,
     const Decant__V1alpha1__FillError *refusal = reply->refusal;
     const enum dc_err_kind kind = refusal ? dc_err_kind_of(refusal->reason) : DC_OK;
 
-    /* A text is refused as no disk image. */
+    /*
+     * A format error also shows that the object exists: text files are rejected as disk images.
+     */
     if (kind == DC_OK || kind == DC_BAD_INPUT || kind == DC_UNSUPPORTED || kind == DC_CORRUPT)
         return name_probe(names, done);
     if (kind != DC_NOT_FOUND && kind != DC_DENIED)

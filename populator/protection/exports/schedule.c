@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/schedule.c - the reconciler of exports that follow a schedule. Field names: deploy/crds/volumeexports.yaml. */
+/*
+ * exports/schedule.c - the reconciler for scheduled backups. Field names are defined in
+ * deploy/crds/volumeexports.yaml.
+ */
 #include "exports/schedule.h"
 
 #include <stdarg.h>
@@ -23,11 +26,17 @@
 #include "runtime/names.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 
-/* Without progress for so long, a snapshot is given up for a later one: if it fails, and if it says nothing. */
+/*
+ * How long a backup may go without progress before it is abandoned for a later snapshot:
+ * FAILING_S if it reports an error, and otherwise SILENT_S.
+ */
 #define FAILING_S 3600
 #define SILENT_S  (24 * 3600)
 
-/* A status that lacks a field so long after it was written has lost it; and how often it is written again then. */
+/*
+ * If a status field is still missing CRD_MS after it was written, an outdated CRD has pruned
+ * it. The write is then retried every CRD_RETRY_MS.
+ */
 #define CRD_MS       5000u
 #define CRD_RETRY_MS 60000u
 
@@ -39,15 +48,19 @@ struct state {
     struct dc_ex_sync sync;
 
     enum dc_ex_url url;
-    char rival[DC_UID_SIZE], replaced[DC_UID_SIZE]; /* whose mark is to be taken over, or was */
+    /*
+     * The UIDs of the export whose owner marker we are about to replace, and of the one that we
+     * replaced.
+     */
+    char rival[DC_UID_SIZE], replaced[DC_UID_SIZE];
 
     struct dc_ex_renewal renewal;
 
-    /* Dry runs before the first backup show whether it may create what a backup needs. */
+    /* Before the first backup, dry runs check the permissions that a backup needs. */
     enum { CHECKS_CHILD, CHECKS_CLONE, ROLE_CHECKED } role_check;
     struct dc_ex_failure role;
 
-    /* The last child that was seen, how far it has come, and since when. */
+    /* The UID of the last child VolumeExport, its progress, and when that last increased. */
     char child[DC_UID_SIZE];
     int64_t progress, progress_s;
 
@@ -126,7 +139,7 @@ static void describe(const struct dc_ex_scheduled *o, bool failed,
         report(p, false, DC_EX_ON_SCHEDULE, "no snapshot is in the bucket yet");
 }
 
-/* From when on a child that comes no further is hopeless. */
+/* Returns the time at which a child without progress may be abandoned. */
 static int64_t patience_end(const struct dc_ex_scheduled *o)
 {
     return o->progress_s + (o->child == DC_EX_CHILD_FAILS ? FAILING_S : SILENT_S) + 1;
@@ -162,7 +175,7 @@ void dc_ex_plan_schedule(const struct dc_ex_scheduled *o, struct dc_ex_schedule_
     const bool failed = wanted != DC_EX_SCHEDULE_REST && o->failure[0];
 
     *ret = (struct dc_ex_schedule_plan){.wake_s = DC_EX_NEVER, .storing = ""};
-    /* A child that was just created may not be seen yet. */
+    /* Keep status.storing, because a newly created child may not be in the cache yet. */
     if (has_child || strcmp(o->storing, o->next) == 0)
         ret->storing = o->storing;
     else if (wanted == DC_EX_SCHEDULE_STORE)
@@ -182,7 +195,7 @@ void dc_ex_plan_schedule(const struct dc_ex_scheduled *o, struct dc_ex_schedule_
 
 /* --- Observing --- */
 
-/* NULL: there is none to follow. text: room for the message. */
+/* Returns the scheduled WorkloadSnapshot, or NULL. `text` is the buffer for o->problem_text. */
 static const json_t *observe_schedule(struct dc_view *v, const json_t *export,
                                       char text[DC_EX_SCHEDULE_TEXT], struct dc_ex_scheduled *o)
 {
@@ -214,7 +227,10 @@ static const json_t *observe_schedule(struct dc_view *v, const json_t *export,
     return schedule;
 }
 
-/* Of its snapshots that can be exported, the first that export awaits, or else the latest. NULL: none. export may be NULL. */
+/*
+ * Returns the oldest ready snapshot that was requested and that `export` has yet to store, or
+ * else the latest ready one, or NULL. `export` may be NULL.
+ */
 static const json_t *find_next(struct dc_view *v, const json_t *schedule, const json_t *export)
 {
     const json_t *members = schedule ? dc_scheduled_members(v, schedule) : NULL;
@@ -248,7 +264,9 @@ static enum dc_ex_child classify_child(const json_t *child, const json_t *ready,
     return dc_json_text_is(ready, "reason", "Copying") ? DC_EX_CHILD_WORKS : DC_EX_CHILD_FAILS;
 }
 
-/* A push that begins again and again comes no further. */
+/*
+ * Tracks the child's highest progress, so that an upload that keeps restarting counts as stuck.
+ */
 static void note_child(struct state *s, const json_t *child, int64_t now_s)
 {
     const int64_t progress =
@@ -279,7 +297,9 @@ static void observe_child(struct dc_view *v, const json_t *export, const json_t 
         child, ready,
         child && !dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(child), o->storing));
     o->message = dc_json_text_or_empty(ready, "message");
-    /* The folder contains the export's own backup, which the store had failed to list. */
+    /*
+     * The prefix contains this export's own backup, which an earlier bucket listing had missed.
+     */
     if (o->child == DC_EX_CHILD_REFUSED &&
         dc_json_find(dc_json_at(export, "status.snapshots"), "name", o->storing))
         o->child = DC_EX_CHILD_DONE;
@@ -314,14 +334,17 @@ __attribute__((format(printf, 4, 5))) static void set_problem(struct dc_ex_sched
     va_end(args);
 }
 
-/* Without these fields, nothing but the view depends on reading the bucket. */
+/* Without these fields, reading the bucket only refreshes the status. */
 static bool needs_sync(const json_t *export)
 {
     return dc_ex_has_retention(export) || dc_json_at(export, "spec.holds") ||
            dc_json_at(export, "spec.adoptFrom");
 }
 
-/* After observe_schedule(), whose problem must not hide the first three. */
+/*
+ * Call after observe_schedule(). The first three problems here take precedence over the
+ * schedule's.
+ */
 static void observe_bucket(struct dc_view *v, const json_t *export, const json_t *status,
                            const struct state *s, char text[DC_EX_SCHEDULE_TEXT],
                            struct dc_ex_scheduled *o)
@@ -351,7 +374,10 @@ static void observe_bucket(struct dc_view *v, const json_t *export, const json_t
                     "the latest backup is damaged; the next one is a full backup");
 }
 
-/* The claims of a workload have to get one backup, which has to stay while they read it. */
+/*
+ * Returns true, and pauses new backups, while PVCs wait to be restored from this schedule. They
+ * must all get the same backup, and it must not be deleted meanwhile.
+ */
 static bool observe_recovery(struct dc_view *v, const json_t *export,
                              char text[DC_EX_SCHEDULE_TEXT], struct dc_ex_scheduled *o)
 {
@@ -370,7 +396,7 @@ static bool observe_recovery(struct dc_view *v, const json_t *export,
 
 /* --- The status --- */
 
-/* NULL for "". */
+/* Builds status.storing, or returns NULL if `name` is empty. */
 static json_t *make_storing(const json_t *export, const json_t *newest, const char *name)
 {
     if (!name[0])
@@ -386,14 +412,20 @@ static json_t *make_storing(const json_t *export, const json_t *newest, const ch
             : NULL);
 }
 
-/* The zone stays when the schedule is deleted, as the backups do. NULL: UTC. */
+/*
+ * Returns the time zone, or NULL for UTC. It is kept in the status because backups outlive
+ * their schedule.
+ */
 static const char *find_zone(const json_t *export, const json_t *schedule)
 {
     return schedule ? dc_json_str(schedule, "spec.timeZone")
                     : dc_json_str(export, "status.timeZone");
 }
 
-/* With what the bucket has shown, and what the child has stored since. */
+/*
+ * Builds the basic status from the last bucket listing and any backup that the child has stored
+ * since.
+ */
 static json_t *begin_status(const json_t *export, const json_t *schedule, const json_t *child,
                             const struct state *s)
 {
@@ -428,8 +460,8 @@ static void report_plan(const struct dc_view *v, const json_t *export, const jso
 }
 
 /*
- * The API server drops the fields that its CRD does not have, and without them a schedule cannot go on. So nothing is done until
- * the stored status has one of them. True: it does not yet.
+ * Returns true until status.backupDeadline has been stored. An outdated CRD prunes it along
+ * with other fields that scheduled backups need, so nothing may be done before then.
  */
 static bool waits_for_crd(const struct dc_view *v, const json_t *export,
                           struct dc_ex_schedule_plan *plan, struct dc_outcome *out)
@@ -446,7 +478,7 @@ static bool waits_for_crd(const struct dc_view *v, const json_t *export,
     return true;
 }
 
-/* --- The url --- */
+/* --- Ownership of the URL --- */
 
 static const char *name_mark(const json_t *export, char ret[TEXT_SIZE])
 {
@@ -483,7 +515,7 @@ static void refuse_url(const struct dc_view *v, const json_t *export, struct sta
 
 static void note_reservation(struct dc_view *v, const json_t *export, struct state *s)
 {
-    bool unknown = false; /* during an upgrade it goes on without a mark */
+    bool unknown = false; /* With only old agents, continue without a marker. */
     const Decant__V1alpha1__ReserveFolderResponse *is = (const void *)dc_ex_note_call(
         v, &s->bucket, dc_ex_locked_until(export) > 0 ? NULL : &unknown, &s->failure);
     const bool is_own = is && strcmp(is->owner, dc_uid(export)) == 0;
@@ -510,7 +542,10 @@ static void note_reservation(struct dc_view *v, const json_t *export, struct sta
 
 /* --- The RoleBinding --- */
 
-/* Optional roles allow one of the two kinds in all namespaces, so both are tried. */
+/*
+ * Builds an object for a dry run. Both kinds are tested, because an optional role may grant
+ * just one of them cluster-wide.
+ */
 static json_t *make_trial(const struct dc_view *v, const json_t *export, enum dc_kube_kind kind)
 {
     char name[DC_SCHEDULED_NAME_SIZE], id[DC_EX_ID_SIZE];
@@ -544,7 +579,10 @@ static void check_role(const struct dc_view *v, const json_t *export, const stru
     dc_add_request(out, &request, make_trial(v, export, request.ref.kind));
 }
 
-/* Any other refusal may be of the trial alone. */
+/*
+ * Only a missing permission is reported. Other rejections may be specific to the dry-run
+ * object.
+ */
 static void note_role(struct dc_view *v, struct state *s)
 {
     if (v->answers->answer == DC_KUBE_DENIED && dc_kube_status_wants_role(v->answers->body)) {
@@ -587,7 +625,10 @@ static void act(struct dc_view *v, const json_t *export, const json_t *child, st
         reserve_url(v, export, s, out);
         break;
     case DC_EX_SCHEDULE_STORE:
-        /* Its base is taken from the stored status, which names it after the bucket was read. */
+        /*
+         * Wait for status.storing to be stored. The incremental base is chosen from the stored
+         * status, which then reflects the latest bucket listing.
+         */
         if (!dc_json_text_is(export, "status.storing.name", plan->storing))
             break;
         out->step = DC_EX_STEP_CHILD;
@@ -668,7 +709,10 @@ static void follow_schedule(struct dc_view *v, const json_t *export, struct stat
     if (waits)
         return;
     act(v, export, child, s, &plan, out);
-    /* Before the bucket is read, because clients take the condition Intact as the end of the setup. */
+    /*
+     * Check permissions before reading the bucket, because clients treat the Intact condition
+     * as the end of the setup.
+     */
     if (!o.last[0] && !o.next[0] && !child && !o.is_dormant)
         check_role(v, export, s, out);
     dc_ex_sync_act(&sync, out);
@@ -689,7 +733,9 @@ static void reconcile_schedule(struct dc_view *v, const json_t *export, void *st
     follow_schedule(v, export, s, out);
 }
 
-/* Until its source is seen, push.c has it too. */
+/*
+ * The reconciler in push.c also selects the export until its source is known to be a schedule.
+ */
 static bool may_follow_schedule(const struct dc_runtime_config *config, const json_t *export)
 {
     (void)config;

@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/schedule.h - what is next for a VolumeExport of a WorkloadSnapshot with a schedule. A pure function.
+ * exports/schedule.h - a pure function that plans scheduled backups, that is, a VolumeExport of
+ * a scheduled WorkloadSnapshot.
  *
- *     a snapshot is complete, and later than all that are stored -> the url is still ours -> the status names the snapshot
- *         -> another VolumeExport stores it -> the status lists it -> that VolumeExport is deleted
- *         -> an agent reads the bucket, and deletes what is outdated: sync.h
+ * 1. When a new snapshot is ready, confirm that the URL is still ours.
+ * 2. Record the snapshot in the status, and create a child VolumeExport that stores it.
+ * 3. Add the backup to status.snapshots, and delete the child.
+ * 4. Have an agent read the bucket and delete outdated backups (sync.h).
  *
- * If storing takes longer than the next snapshot, the latest is next, and those between are left out, unless they were
- * requested. One that gets nowhere is given up for a later one.
+ * If uploads fall behind, only the latest snapshot and those taken on request are stored. A
+ * stuck upload is abandoned for a later snapshot.
  *
- * A schedule marks its url, so that the backups of two workloads are not mixed. After a disaster another VolumeExport has to go
- * on there, so it takes this mark over, unless its owner exists in this cluster or has taken it back before.
+ * An owner marker at the URL keeps the backups of different workloads apart. After a disaster,
+ * a new VolumeExport takes the marker over, unless its owner exists in this cluster or has
+ * taken it back before.
  */
 #pragma once
 #include <stdbool.h>
@@ -18,72 +21,80 @@
 #include <stdint.h>
 
 #define DC_EX_SCHEDULE_TEXT 1000
-/* The reason while nothing is wrong; also before the first backup, when the export is not Ready yet. */
+/*
+ * The Ready condition's reason while nothing is wrong, even before the first backup makes it
+ * true.
+ */
 #define DC_EX_ON_SCHEDULE "OnSchedule"
 
-/* Whether the mark of the url is the export's. */
+/* Whether the owner marker at the URL belongs to this export. */
 enum dc_ex_url {
-    DC_EX_URL_UNKNOWN, /* or it is not */
+    DC_EX_URL_UNKNOWN, /* Not checked, or not ours. */
     DC_EX_URL_FRESH,
-    DC_EX_URL_STALE, /* it was, before the last snapshot was stored */
+    DC_EX_URL_STALE, /* Confirmed, but not since the last backup started. */
 };
 
-/* The VolumeExport that stores a snapshot. */
+/* The state of the child VolumeExport, which stores one snapshot. */
 enum dc_ex_child {
-    DC_EX_CHILD_NONE, /* or it is being deleted */
+    DC_EX_CHILD_NONE, /* There is none, or it is being deleted. */
     DC_EX_CHILD_WORKS,
-    DC_EX_CHILD_FAILS,    /* for a reason that may need somebody */
-    DC_EX_CHILD_REFUSED,  /* its folder is taken */
-    DC_EX_CHILD_ORPHANED, /* it has no copies of the volumes yet, and their snapshot is gone */
+    DC_EX_CHILD_FAILS,    /* The error may need user action. */
+    DC_EX_CHILD_REFUSED,  /* The backup's prefix is already in use. */
+    DC_EX_CHILD_ORPHANED, /* The snapshot was deleted while the child was still Pending. */
     DC_EX_CHILD_DONE,
 };
 
-/* Texts are borrowed, and never NULL. */
+/*
+ * The observed state of a scheduled export. Strings are borrowed and, unless noted, never NULL.
+ */
 struct dc_ex_scheduled {
     int64_t now_s;
-    /* Why the schedule takes no good snapshots: reason and message; "": it does. */
+    /* The reason and message of a problem with the schedule or the bucket, or "". */
     const char *problem, *problem_text;
-    const char *next; /* its snapshot to store, which is later than all stored; else "" */
+    const char *next; /* The next snapshot to store, or "". */
 
-    /* It is suspended, as after a recovery: the url may still be the original's. */
+    /*
+     * The schedule is suspended, as after a recovery, so the original export may still be using
+     * the URL.
+     */
     bool is_dormant;
 
-    /* What the status lists. */
-    const char *last;    /* "": nothing */
-    const char *missing; /* a claim that the last lacks; "": none */
-    const char *locked;  /* an outdated folder that waits for its lock; "" or NULL: none */
+    /* From the list of backups. */
+    const char *last;    /* The latest backup, or "". */
+    const char *missing; /* A PVC that the latest backup lacks, or "". */
+    const char *locked;  /* An outdated backup that is still locked; otherwise "" or NULL. */
     int64_t locked_until_s;
-    bool has_backup;    /* a complete one was stored at some time */
-    int64_t deadline_s; /* for the next one */
+    bool has_backup;    /* A complete backup has been stored. */
+    int64_t deadline_s; /* When the next backup becomes overdue. */
 
-    const char *storing; /* the snapshot that the status names; "": none */
+    const char *storing; /* The snapshot that is being stored, or "". */
     enum dc_ex_child child;
-    int64_t progress_s;  /* when the child last came further */
-    const char *message; /* of the child */
+    int64_t progress_s;  /* When the child last made progress. */
+    const char *message; /* The message of the child's Ready condition. */
 
-    bool awaits_sync; /* the next backup builds on what that finds */
-    bool has_login;   /* what the bucket needs was read */
+    bool awaits_sync; /* The bucket must be read first, to choose the next backup's base. */
+    bool has_login;   /* The bucket's credentials are loaded. */
     enum dc_ex_url url;
 
-    /* The last try has failed. */
-    const char *failure, *failure_text; /* "": none has */
-    int64_t retry_s;                    /* when to try again */
+    /* The failure of the last attempt. */
+    const char *failure, *failure_text; /* `failure` is "" if there was none. */
+    int64_t retry_s;                    /* When to retry. */
 };
 
 enum dc_ex_schedule_action {
     DC_EX_SCHEDULE_REST,
-    DC_EX_SCHEDULE_LOGIN,   /* read what the bucket needs */
-    DC_EX_SCHEDULE_RESERVE, /* the url */
-    DC_EX_SCHEDULE_STORE,   /* create the child */
-    DC_EX_SCHEDULE_END,     /* delete it */
+    DC_EX_SCHEDULE_LOGIN,   /* Load the bucket's credentials. */
+    DC_EX_SCHEDULE_RESERVE, /* Write or confirm the URL's owner marker. */
+    DC_EX_SCHEDULE_STORE,   /* Create the child VolumeExport. */
+    DC_EX_SCHEDULE_END,     /* Delete the child VolumeExport. */
 };
 
 struct dc_ex_schedule_plan {
-    enum dc_ex_schedule_action action; /* after the status is as below */
-    int64_t wake_s;                    /* REST */
-    const char *storing;               /* of the observation; "": none */
+    enum dc_ex_schedule_action action; /* Taken after the status has been stored. */
+    int64_t wake_s;                    /* When to reconcile again if there is no action. */
+    const char *storing;               /* The name for status.storing (borrowed), or "". */
     bool is_good;
-    const char *reason; /* static, or of the observation */
+    const char *reason; /* Static, or borrowed from the observation. */
     char message[DC_EX_SCHEDULE_TEXT];
 };
 

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/serve.c - the reconciler of downloads. Links are those of KubeVirt's VirtualMachineExport, so that the same tools read them. */
+/*
+ * exports/serve.c - the reconciler for downloads. Its links have the format of KubeVirt's
+ * VirtualMachineExport, so the same tools work.
+ */
 #include "exports/serve.h"
 
 #include <inttypes.h>
@@ -15,20 +18,20 @@
 #include "exports/layout.h"
 #include "runtime/process/runtime.h"
 
-/* An export that is over stays so long, so that clients are told why. */
+/* How long an expired export is kept, so that clients can see why it stopped. */
 #define KEEP_S 3600
-/* How often the agent is asked whether it still serves. */
+/* How often to check that the agent is still serving. */
 #define POLL_S 10
-/* How often the token is read, which may have been changed. No watch tells of Secrets. */
+/* How often to reread the token, since Secrets are not watched. */
 #define TOKEN_S     30
 #define TOKEN_BYTES 20
 
 struct state {
-    struct dc_ex_memories volumes; /* first member */
+    struct dc_ex_memories volumes; /* Must be the first member. */
     enum dc_ex_token token;
-    char digest[DC_DIGEST_TEXT]; /* READY */
+    char digest[DC_DIGEST_TEXT]; /* The token's digest, valid with DC_EX_TOKEN_READY. */
     int64_t read_s;
-    char refusal[256]; /* of its Secret */
+    char refusal[256]; /* The error from creating the token Secret. */
 };
 
 /* --- The plan --- */
@@ -90,7 +93,7 @@ void dc_ex_plan_serve(const struct dc_ex_observed *o, const struct dc_ex_serving
 
 /* --- Links --- */
 
-/* Of the first one size and digest are known. */
+/* The download formats. Size and digest are reported only for the first of each list. */
 static const struct format {
     const char *format, *file;
 } disk[] = {{"raw", "disk.img"},
@@ -102,7 +105,7 @@ static const struct format {
             {"tar.zst", "disk.tar.zst"},
             {"dir", "dir/"}};
 
-/* base: the URL of the export, here and below. */
+/* Lists a volume's download links. `base` is the export's URL. */
 static json_t *make_formats(const char *base, const struct dc_ex_volume *volume)
 {
     const struct dc_ex_memory *m = volume->memory;
@@ -131,7 +134,10 @@ static json_t *make_manifest(const char *base, const char *where, const char *ty
                      json_sprintf("%s/%s/manifests/%s", base, where, file));
 }
 
-/* where: "internal" or "external", which is also how the Imports of the manifests are to find the volumes. */
+/*
+ * Builds status.links.internal or .external, according to `where`. The Imports in the linked
+ * manifests use the same kind of URL.
+ */
 static json_t *make_link(const struct dc_ex_export *x, const char *gateway, const char *where,
                          const char *ca)
 {
@@ -151,7 +157,7 @@ static json_t *make_link(const struct dc_ex_export *x, const char *gateway, cons
                      make_manifest(base, where, "auth-header-secret", "secret"));
 }
 
-/* A Service's name leads nowhere outside the cluster. */
+/* Returns true if the host is a Service name, which resolves only inside the cluster. */
 static bool is_internal(const char *url)
 {
     size_t len = strcspn(url + strcspn(url, ":") + 3, ":/");
@@ -185,7 +191,7 @@ void dc_ex_report_serve(const struct dc_ex_export *x, const struct dc_ex_serving
 
 /* --- The token --- */
 
-/* A line break at its end is none of it. */
+/* Computes the digest of the Secret's token, ignoring a trailing newline. */
 static enum dc_ex_token read_token(const json_t *secret, char ret_digest[DC_DIGEST_TEXT])
 {
     const char *coded =
@@ -203,7 +209,7 @@ static enum dc_ex_token read_token(const json_t *secret, char ret_digest[DC_DIGE
     return DC_EX_TOKEN_READY;
 }
 
-/* NULL: out of memory, or no randomness. */
+/* Builds a Secret with a random token. Returns NULL if allocation or getrandom() fails. */
 static json_t *make_secret(const json_t *export, const char *name)
 {
     unsigned char bytes[TOKEN_BYTES];
@@ -227,7 +233,7 @@ static void note_token(const struct dc_view *v, struct state *s)
     const enum dc_kube_answer answer = v->answers->answer;
 
     if (v->step == DC_EX_STEP_MAKE_TOKEN) {
-        s->token = DC_EX_TOKEN_UNREAD; /* also after a failure: it may have been made */
+        s->token = DC_EX_TOKEN_UNREAD; /* The Secret may exist even if the request failed. */
         (void)snprintf(s->refusal, sizeof s->refusal, "%.255s",
                        dc_is_refusal(v, v->answers) ? v->answers->err.msg : "");
     } else if (answer == DC_KUBE_DONE || answer == DC_KUBE_NOT_FOUND) {
@@ -237,7 +243,9 @@ static void note_token(const struct dc_view *v, struct state *s)
     }
 }
 
-/* virtctl creates the Secret right after the export, so a young one looks for it more often. */
+/*
+ * virtctl creates the Secret right after the export, so a new export polls for it more often.
+ */
 static int64_t next_reading(const struct state *s, int64_t created_s, int64_t now_s)
 {
     const int64_t wait_s =
@@ -267,7 +275,10 @@ static void note_serving(const struct dc_view *v, const json_t *export, struct s
                          struct dc_outcome *out)
 {
     struct dc_ex_memory *m = &s->volumes.all[s->volumes.turn];
-    /* What another controller has served may have been written since, if the agent has lost it meanwhile. */
+    /*
+     * If a previous controller process started this export and the agent has stopped serving
+     * it, the volume may have been written since.
+     */
     const bool inherited =
         m->generation == 0 &&
         dc_json_text_or_empty(dc_ex_server(export, s->volumes.turn), "agent")[0];

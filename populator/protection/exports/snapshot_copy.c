@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/snapshot_copy.c - a VolumeSnapshot is exported through a claim that is made from it, and deleted with the export.
+ * exports/snapshot_copy.c - exports a VolumeSnapshot through a temporary PVC that the export
+ * owns.
  *
- *     the VolumeSnapshot is ready -> a Clone of it -> the claim, which is filled before anybody uses it
- *
- * A WorkloadSnapshot has a VolumeSnapshot for each volume, and says what their claims were like.
+ * When the VolumeSnapshot is ready, a Clone and then the PVC are created, and the PVC is
+ * populated immediately. A WorkloadSnapshot provides a VolumeSnapshot and a PVC spec for each
+ * volume.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -16,9 +17,11 @@
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/storage_class.h"
 
-/* --- What is copied --- */
+/* --- The source snapshot --- */
 
-/* volume NULL: nobody asks why. Answers false. */
+/*
+ * Records why the snapshot cannot be exported, unless `volume` is NULL. Always returns false.
+ */
 __attribute__((format(printf, 3, 4))) static bool note_obstacle(struct dc_ex_volume *volume,
                                                                 const char *reason,
                                                                 const char *fmt, ...)
@@ -118,9 +121,9 @@ void dc_ex_observe_copy(const struct dc_ex_export *x, struct dc_ex_volume *volum
                                            : observe_snapshot(x, volume));
 }
 
-/* --- The copy --- */
+/* --- The temporary PVC --- */
 
-/* The Population of an earlier claim of that name may still be there. */
+/* Ignores a Population left by an earlier PVC of the same name. */
 void dc_ex_observe_fill(struct dc_view *v, struct dc_ex_volume *volume)
 {
     const json_t *population =
@@ -153,7 +156,10 @@ static json_t *make_clone(const json_t *export, const struct dc_ex_volume *volum
                      "VolumeSnapshot", "name", volume->copy.snapshot);
 }
 
-/* Where a writable volume would be a lossy copy, a read-only one is the snapshot itself. */
+/*
+ * Some drivers lose file metadata when they restore a writable volume, but mount the snapshot
+ * itself for a read-only one.
+ */
 static const char *choose_access_mode(struct dc_view *v, const json_t *source)
 {
     const json_t *class = dc_class_of(v, source);
@@ -164,7 +170,7 @@ static const char *choose_access_mode(struct dc_view *v, const json_t *source)
     return is_lossy ? "ReadOnlyMany" : "ReadWriteOnce";
 }
 
-/* As that which the snapshot was taken of, but not smaller than the snapshot needs. */
+/* Builds a PVC like the snapshot's original, enlarged to restoreSize if necessary. */
 static json_t *make_claim(struct dc_view *v, const json_t *export,
                           const struct dc_ex_volume *volume)
 {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/status.c - what people, their tools and decant-gateway read of any export with volumes, served or pushed. Pure. */
+/*
+ * exports/status.c - pure functions that build the status fields common to downloads and
+ * pushes.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -51,7 +54,10 @@ static json_t *describe_content(const json_t *export, const struct dc_ex_volume 
                      c->left_out[0] ? c->left_out : NULL);
 }
 
-/* Of what is at its destination, it stays as it was first written: another controller does not know it. */
+/*
+ * An uploaded volume's entry is never rewritten, because a restarted controller could not
+ * rebuild it.
+ */
 static bool add_content(json_t *contents, const json_t *export,
                         const struct dc_ex_volume *volume)
 {
@@ -92,7 +98,10 @@ static json_t *make_server(const struct dc_ex_volume *volume)
                      "generation", (json_int_t)plan->generation);
 }
 
-/* Of a WorkloadSnapshot all, from the beginning: this is where its volumes are kept in mind. */
+/*
+ * Builds status.servers. For a WorkloadSnapshot it lists every volume from the start, because
+ * it is the export's record of its volumes.
+ */
 static json_t *make_servers(const struct dc_ex_export *x)
 {
     dc_autojson json_t *servers = json_array();
@@ -105,9 +114,12 @@ static json_t *make_servers(const struct dc_ex_export *x)
     return dc_steal(servers);
 }
 
-/* --- What they are of --- */
+/* --- The source --- */
 
-/* Of a WorkloadSnapshot once, because it may be deleted before the export is. */
+/*
+ * A WorkloadSnapshot's manifests are recorded once, because it may be deleted before the
+ * export.
+ */
 static json_t *make_definitions(const struct dc_ex_export *x, bool ready)
 {
     json_t *before = dc_json_at(x->object, "status.definitions");
@@ -120,7 +132,10 @@ static json_t *make_definitions(const struct dc_ex_export *x, bool ready)
     return x->snapshot ? dc_ex_workload_define(x->snapshot) : NULL;
 }
 
-/* So that all volumes are of the same one, if there is another with its name later. */
+/*
+ * The UID is pinned so that all volumes come from the same snapshot, even if its name is
+ * reused.
+ */
 static json_t *get_source_uid(const struct dc_ex_export *x)
 {
     json_t *before = dc_json_at(x->object, "status.sourceUID");
@@ -128,9 +143,9 @@ static json_t *get_source_uid(const struct dc_ex_export *x)
     return before ? before : dc_json_at(x->snapshot, "metadata.uid");
 }
 
-/* --- All of it --- */
+/* --- The complete status --- */
 
-/* Nobody reads on after a message that all is there, so it has what was left out. */
+/* The success message mentions omitted files, because users rarely read further. */
 static void set_ready(const struct dc_ex_export *x, const struct dc_ex_plan *plan,
                       const json_t *contents, struct dc_outcome *out)
 {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/stored_manifests.c - the lines about what a backup lacks, and its checksum. */
+/*
+ * exports/stored_manifests.c - the manifests' header lines, with omitted objects and a
+ * checksum.
+ */
 #include "exports/stored_manifests.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/sync.c - when SyncBackups is called, and with what. */
+/* exports/sync.c - decides when to call SyncBackups, and builds its request. */
 #include "exports/sync.h"
 
 #include <stdio.h>
@@ -14,10 +14,13 @@
 /* Reading a backup takes a few requests, so a long list is read less often. */
 #define PERIOD_MIN_S        3600
 #define PERIOD_PER_BACKUP_S 60
-/* After the end of a lock, as the store's clock may be behind. */
+/* Extra time to wait after a lock ends, because the store's clock may be behind. */
 #define SPARE_S 60
 #define YEAR_S  (366 * 86400)
-/* A listing does not show that an object has decayed or is denied, so all are read this often. */
+/*
+ * A listing does not reveal corrupt or inaccessible objects, so every backup's metadata is
+ * reread at this interval.
+ */
 #define FULL_READ_MS (24 * 3600 * 1000u)
 
 void dc_ex_sync_drop_answer(struct dc_ex_sync *y)
@@ -33,7 +36,7 @@ void dc_ex_sync_done(struct dc_ex_sync *y)
     json_decref(y->answered);
 }
 
-/* --- When --- */
+/* --- When to sync --- */
 
 static bool wants_adoption(const json_t *export)
 {
@@ -58,7 +61,10 @@ const char *dc_ex_find_living_owner(struct dc_view *v, const json_t *export)
     return NULL;
 }
 
-/* A drill gives a verdict only when it leaves a backup. */
+/*
+ * Returns the values whose change triggers a sync. For drills the ID and backup name suffice,
+ * because one of them changes with every result.
+ */
 static json_t *describe_occasion(const struct dc_ex_syncing *s)
 {
     const bool may_adopt = s->owns_url && !dc_ex_find_living_owner(s->view, s->export);
@@ -81,7 +87,7 @@ bool dc_ex_sync_is_due(const struct dc_ex_syncing *s)
         return false;
     return !json_equal(occasion, y->answered) || (y->has_spared && s->may_delete) ||
            left_s <= 0 ||
-           left_s > DC_EX_LISTED_MAX * PERIOD_PER_BACKUP_S /* the clock was set */;
+           left_s > DC_EX_LISTED_MAX * PERIOD_PER_BACKUP_S /* The clock was set back. */;
 }
 
 /* --- The request --- */
@@ -110,7 +116,10 @@ static void free_request(struct request *r)
 #define SET_TEXTS(message, field, array) \
     ((message).field = dc_ex_list_texts(array, &(message).n_##field))
 
-/* With an unknown zone, which the schedule reports, all stay. */
+/*
+ * Adds the retention rules. If they need a time zone that is unknown, none are sent and all
+ * backups are kept.
+ */
 static bool add_retention(const struct dc_ex_syncing *s, struct request *r)
 {
     const struct dc_retention rules = dc_schedule_retention(s->export, NULL);
@@ -185,7 +194,7 @@ static void call_agent(const struct dc_ex_syncing *s, struct dc_outcome *out)
 
     json_decref(y->asked);
     y->asked = describe_occasion(s);
-    y->due_s = 0; /* until there is an answer */
+    y->due_s = 0; /* The sync stays due until a response arrives. */
     y->has_spared = !s->may_delete;
     m->owner = dc_ex_borrow(dc_uid(s->export));
     m->owner_name = dc_ex_name_owner(s->export, name);
@@ -224,7 +233,10 @@ void dc_ex_sync_act(const struct dc_ex_syncing *s, struct dc_outcome *out)
         dc_ex_wake_at(out, s->view, y->due_s);
     if (!dc_ex_sync_is_due(s) || out->n_requests > 0 || out->job)
         return;
-    /* No watch tells of Secrets, and the key decides which backups count. */
+    /*
+     * Reread the encryption key before every sync. Secrets are not watched, and the key
+     * determines which backups count as usable.
+     */
     const bool has_key =
         !dc_ex_is_encrypted(s->export) || s->view->step == DC_EX_STEP_SYNC_LOGIN;
     if (y->failure.reason[0] && now_s < y->failure.retry_s)
@@ -237,7 +249,7 @@ void dc_ex_sync_act(const struct dc_ex_syncing *s, struct dc_outcome *out)
         out->step = DC_EX_STEP_SYNC_LOGIN;
 }
 
-/* --- The answer --- */
+/* --- The response --- */
 
 static void note_lock(const struct dc_view *v, struct dc_ex_sync *y, struct dc_outcome *out)
 {
@@ -314,7 +326,7 @@ bool dc_ex_sync_note_answer(struct dc_view *v, const json_t *export, struct dc_e
     if (failure) {
         dc_ex_note_failure(&y->failure, v, dc_ex_push_reason(failure->reason),
                            failure->message);
-        bucket->has_login = false; /* it may be why */
+        bucket->has_login = false; /* Reload the credentials, which may be the cause. */
         y->due_s = y->failure.retry_s + n;
     } else {
         dc_ex_forget_failure(&y->failure);

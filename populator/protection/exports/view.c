@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/view.c - an answer of SyncBackups in the words of deploy/crds/volumeexports.yaml. */
+/*
+ * exports/view.c - converts a SyncBackups response to the status fields of
+ * deploy/crds/volumeexports.yaml.
+ */
 #include "exports/view.h"
 
 #include <stdio.h>
@@ -13,10 +16,10 @@
 #include "recovery/volumes.h"
 
 #define TEXT_SIZE 1000
-/* In each entry of a list of more than a thousand. */
+/* Kept short, because the status may list over a thousand backups. */
 #define FIELD_SIZE 300
 
-/* --- The list. For each field, NULL is: it has none. --- */
+/* --- The list of backups --- */
 
 static json_t *make_text(const char *text)
 {
@@ -34,14 +37,14 @@ static json_t *make_names(char *const *names, size_t n)
     return all;
 }
 
-/* Takes value. */
+/* Sets a field, taking ownership of `value`. NULL removes the field. */
 static void set_field(json_t *entry, const char *key, json_t *value)
 {
     if (!dc_json_put(entry, key, value))
         (void)json_object_del(entry, key);
 }
 
-/* A drill may have given another verdict since the agent was asked. */
+/* Copies the drill result from the bucket, unless the status has a newer one. */
 static void show_verdict(json_t *entry, const Decant__V1alpha1__Backup *b)
 {
     const int64_t own_s = dc_time_s(entry, "drillTime");
@@ -135,7 +138,7 @@ bool dc_ex_view_is_stored(const json_t *export, const json_t *status)
     return true;
 }
 
-/* --- The condition Intact --- */
+/* --- The Intact condition --- */
 
 static bool has_harm(const json_t *entry, enum dc_ex_harm harm)
 {
@@ -161,7 +164,7 @@ size_t dc_ex_count_harmed(const json_t *export, const json_t *status, enum dc_ex
     return n;
 }
 
-/* Answers the reason; NULL: nothing is wrong. */
+/* Writes a message to `ret` and returns the condition reason, or NULL if nothing is wrong. */
 static const char *describe_harm(const json_t *export, const json_t *status,
                                  char ret[TEXT_SIZE])
 {
@@ -223,9 +226,12 @@ static void report_harm(const struct dc_view *v, const json_t *export,
     dc_set_condition(out, v, export, "Intact", !reason, reason ? reason : "Intact", text);
 }
 
-/* --- The condition Held --- */
+/* --- The Held condition --- */
 
-/* Answers the reason; NULL: it is held and marked. */
+/*
+ * Writes a message to `ret` and returns the condition reason, or NULL if the backup's hold
+ * marker is in place.
+ */
 static const char *describe_hold(const json_t *list, const char *name, char ret[TEXT_SIZE])
 {
     const json_t *entry = dc_json_find(list, "name", name);
@@ -272,7 +278,7 @@ static void report_holds(const struct dc_view *v, const json_t *export, const js
                      problem ? problem : "Held", "%s", text);
 }
 
-/* One event, however many there are. */
+/* Emits at most one event for newly found holds that somebody else placed in the bucket. */
 static void report_foreign_hold(const json_t *export, const json_t *list,
                                 struct dc_outcome *out)
 {

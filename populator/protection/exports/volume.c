@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* exports/volume.c - observe the volumes of an export, and give them their turns. Field names: deploy/crds/volumeexports.yaml. */
+/*
+ * exports/volume.c - observes an export's volumes, and picks the next one to act on. Field
+ * names are defined in deploy/crds/volumeexports.yaml.
+ */
 #include "exports/volume.h"
 
 #include <stdio.h>
@@ -15,10 +18,10 @@
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/storage_class.h"
 
-/* A copy that takes longer may need somebody. */
+/* A snapshot copy that takes longer than this is reported as stalled. */
 #define COPY_S (3 * 3600)
 
-/* --- The claim --- */
+/* --- The PVC --- */
 
 static enum dc_fill_mode get_mode(struct dc_view *v, const json_t *volume)
 {
@@ -28,7 +31,7 @@ static enum dc_fill_mode get_mode(struct dc_view *v, const json_t *volume)
                            dc_class_of(v, volume));
 }
 
-/* Why no agent can read this volume; NULL: one can. */
+/* Returns why the driver needs a worker pod, or NULL if a node agent can read the volume. */
 static const char *find_obstacle(struct dc_view *v, const struct dc_ex_volume *volume)
 {
     const enum dc_fill_mode mode = get_mode(v, volume->volume);
@@ -43,7 +46,7 @@ static const char *find_obstacle(struct dc_view *v, const struct dc_ex_volume *v
     return dc_volume_needs(volume->volume, true, needs, 0) > 0 ? "needs Secrets" : NULL;
 }
 
-/* Who can read the volume. */
+/* Decides between a node agent and a worker pod. */
 static void observe_driver(struct dc_view *v, struct dc_ex_volume *volume)
 {
     const char *driver = dc_json_str(volume->volume, "spec.csi.driver");
@@ -57,7 +60,10 @@ static void observe_driver(struct dc_view *v, struct dc_ex_volume *volume)
                        driver ? driver : "without CSI", obstacle);
 }
 
-/* Anybody can give a claim that name, and Kubernetes may bind ours to any volume that is Available. */
+/*
+ * Returns true if the PVC was populated from our Clone. Its name is not enough: anybody can use
+ * that name, and Kubernetes may bind any Available PV.
+ */
 static bool is_filled_copy(const struct dc_ex_volume *volume)
 {
     return dc_json_text_is(volume->claim, "spec.dataSourceRef.kind", "Clone") &&
@@ -80,7 +86,7 @@ static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *vol
     volume->volume =
         dc_view_get(x->view, DC_KUBE_PV, NULL, dc_json_str(volume->claim, "spec.volumeName"));
     o->exists = volume->claim && !dc_json_is_deleting(volume->claim);
-    /* A volume that names another claim was never this one's. */
+    /* The PV's claimRef must point back to this PVC. */
     o->bound = o->exists && dc_json_text_is(volume->claim, "status.phase", "Bound") &&
                dc_json_text_is(volume->volume, "spec.claimRef.uid", dc_uid(volume->claim));
     o->copy_is_late =
@@ -103,7 +109,7 @@ static void observe_claim(const struct dc_ex_export *x, struct dc_ex_volume *vol
     o->user = dc_name(dc_pod_of_claim(x->view, ns, o->claim, false));
 }
 
-/* --- Who reads it --- */
+/* --- Choosing the reader --- */
 
 static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex_volume *volume)
 {
@@ -119,7 +125,7 @@ static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex
     o->served = m->generation == o->generation ? m->served : DC_EX_UNKNOWN;
     o->outdated = m->generation == o->generation && (m->outdated || m->used == o->generation);
     o->silence = m->silent_s != 0 && m->silence[0] ? m->silence : NULL;
-    /* Whoever has begun to read it goes on. */
+    /* Do not switch between agent and worker pod once reading has begun. */
     if (o->node[0])
         o->worker.wanted = dc_json_str(server, "worker") != NULL;
     dc_ex_observe_worker(v, volume);
@@ -139,12 +145,15 @@ static void observe_server(struct dc_view *v, const json_t *server, struct dc_ex
                                         .after = m->failed_node,
                                         .spread = m->failed_node[0] ? NULL : volume->id};
     o->choice = dc_choose_node(v, &needs);
-    /* As for fills: only listed drivers wait for an agent. */
+    /*
+     * As with imports, fall back to a worker pod unless the driver is explicitly configured for
+     * direct mode.
+     */
     o->worker.wanted =
         !o->choice[0] && get_mode(v, volume->volume) != DC_MODE_LISTED && dc_worker_template(v);
+    /* A chosen agent is always ready. */
     if (o->choice[0])
-        (void)dc_agent_pod_on(v, volume->bundle, o->choice,
-                              &volume->agent); /* only ready ones are chosen */
+        (void)dc_agent_pod_on(v, volume->bundle, o->choice, &volume->agent);
 }
 
 /* --- All volumes --- */
@@ -197,7 +206,10 @@ bool dc_ex_observe(struct dc_view *v, const json_t *export, struct dc_ex_memorie
         free(memories->all);
         *memories = (struct dc_ex_memories){.all = calloc(n, sizeof *memories->all)};
         memories->n = memories->all ? (unsigned)n : 0;
-        /* A pod may have written the claim, and gone, while no controller watched the push. */
+        /*
+         * Restart a push in progress: a pod may have written to the PVC while the controller
+         * was down.
+         */
         if (memories->all && dc_ex_is_of_claim(export) && dc_ex_destination(export))
             memories->all[0].used = dc_json_int(dc_ex_server(export, 0), "generation");
     }
@@ -221,7 +233,7 @@ void dc_ex_export_done(struct dc_ex_export *x)
     free(x->volumes);
 }
 
-/* --- Turns --- */
+/* --- Choosing the next action --- */
 
 bool dc_ex_is_unknown(const struct dc_ex_export *x)
 {
@@ -234,7 +246,7 @@ bool dc_ex_is_unknown(const struct dc_ex_export *x)
 struct dc_ex_volume *dc_ex_take_turn(struct dc_ex_export *x, struct dc_outcome *out)
 {
     const bool unknown = dc_ex_is_unknown(x);
-    /* The answers to these are of use to the same volume alone, and only in this reconcile. */
+    /* The responses to these steps must be used by the same volume, in this reconcile. */
     const bool goes_on =
         x->view->step == DC_EX_STEP_AUTHORITY || x->view->step == DC_EX_STEP_WORKER_SECRET;
     const unsigned first = x->memories->turn + (goes_on ? 0 : 1);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/worker.c - observe, create and delete the worker pod that reads a volume which no agent can.
+ * exports/worker.c - manages the worker pod that reads a volume when no node agent can.
  *
- *     a second PersistentVolume for the same storage -> its claim in the hidden namespace -> a certificate -> the pod
- *
- * Pods see only claims of their own namespace, and in the user's one the pod's key would be theirs. All are named as agents
- * know the volume, and have the label DC_LABEL_EXPORT_UID. They go in the opposite order. The second PersistentVolume is
- * retained, so nothing that happens to it reaches the data.
+ * The pod runs in Decant's namespace, where users cannot read its TLS key. It therefore needs a
+ * second PV for the same storage, a PVC there and a certificate, which are created in that
+ * order and deleted in reverse. They are named after the volume's ID and labelled with
+ * DC_LABEL_EXPORT_UID. The second PV has the Retain policy, so deleting it never affects the
+ * data.
  */
 #include <stdio.h>
 #include <string.h>
@@ -25,10 +25,10 @@
 #include "runtime/storage/drivers.h"
 #include "runtime/storage/new_claim.h"
 
-/* How often it is checked whether the clone of a device takes too long. */
+/* How often to check whether cloning a block device has timed out. */
 #define CLONE_MS 5000u
 
-/* For which a pod is made now. */
+/* Returns the export generation for a new pod. */
 static int64_t next_generation(const struct dc_ex_observed *o)
 {
     return o->node[0] ? o->generation : o->generation + 1;
@@ -36,14 +36,20 @@ static int64_t next_generation(const struct dc_ex_observed *o)
 
 /* --- Observing --- */
 
-/* Certificates of its pods are younger than the claim, and go with it. */
+/*
+ * Returns true if the pod's certificate may expire soon. It is no older than the worker's PVC,
+ * and is deleted with it.
+ */
 static bool is_old(const struct dc_view *v, const json_t *claim)
 {
     return dc_ex_now(v) - dc_time_s(claim, "metadata.creationTimestamp") >
            (int64_t)(v->config->lifetimes.leaf_s * 3 / 4);
 }
 
-/* The clone was lost with its node, or the PVC may have been written since the clone was served. */
+/*
+ * The clone was lost with its node, or the PVC may have been written since the clone was
+ * served.
+ */
 static bool is_clone_outdated(struct dc_view *v, const struct dc_ex_volume *volume)
 {
     const struct dc_ex_observed *o = &volume->observed;
@@ -116,7 +122,10 @@ void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume)
 
 /* --- Creating --- */
 
-/* A temporary volume may be written; a user's is, where its journal is not replayed otherwise. */
+/*
+ * A temporary volume can be mounted writable. A user's volume is mounted writable only if its
+ * journal would otherwise not be replayed.
+ */
 static bool needs_writable(const struct dc_ex_volume *volume)
 {
     return (volume->snapshot[0] && !dc_is_read_only(volume->volume)) ||
@@ -162,11 +171,11 @@ static int create_pod(struct dc_view *v, struct dc_ex_volume *volume, const char
     return 0;
 }
 
-/* The pod; before it the clone that it reads, if there is to be one. */
+/* Creates the worker pod, after first cloning the block device if that is needed. */
 static int create_reader(struct dc_view *v, struct dc_ex_volume *volume, struct dc_outcome *out,
                          struct dc_err *err)
 {
-    /* No pod of the user comes for the claim that was made from a snapshot. */
+    /* A temporary PVC needs no clone, because no user pod will share its device. */
     const struct dc_device_clone_spec spec = {.view = v,
                                               .claim = volume->worker.claim,
                                               .volume =
@@ -220,13 +229,13 @@ void dc_ex_create_worker(const struct dc_ex_export *x, struct dc_ex_volume *volu
 
 void dc_ex_delete_worker(struct dc_view *v, struct dc_ex_volume *volume, struct dc_outcome *out)
 {
-    /* In the order in which they go. Kubernetes keeps a claim and a volume until nobody uses them. */
+    /* The deletion order. Kubernetes keeps the PVC and PV until they are unused. */
     static const enum dc_kube_kind kinds[] = {DC_KUBE_POD, DC_KUBE_PVC, DC_KUBE_PV};
     const json_t *const all[] = {volume->worker.pod, volume->worker.claim,
                                  volume->worker.volume};
     const struct dc_ex_worker *w = &volume->observed.worker;
 
-    /* The next one may end in the same way: not at once. */
+    /* Back off, because the next pod may fail in the same way. */
     if (volume->plan.action == DC_EX_REPLACE_POD && w->state == DC_WORKER_ENDED)
         dc_ex_note_failure(&volume->memory->failure, v, w->reason, w->message);
     for (size_t i = 0; i < DC_LEN(kinds); i++)

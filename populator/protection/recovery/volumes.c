@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* recovery/volumes.c - pairs the Imports and claims of a backup, and makes Imports of them. */
+/*
+ * recovery/volumes.c - matches each Import in a backup with its PVC, and builds new Import
+ * specs.
+ */
 #include "recovery/volumes.h"
 
 #include <stdlib.h>
@@ -15,7 +18,7 @@
 #include "kube/resource.h"
 #include "kube/yaml_tree.h"
 
-/* As a WorkloadSnapshot can have. */
+/* The same limit as for a WorkloadSnapshot. */
 #define VOLUMES_MAX 256
 #define CLAIM       "PersistentVolumeClaim"
 
@@ -85,9 +88,12 @@ int dc_recovery_find_volumes(const json_t *documents, json_t **ret, struct dc_er
     return 0;
 }
 
-/* --- From the text --- */
+/* --- Parsing the manifests --- */
 
-/* Others are not parsed: they may be Secrets, or deeper than the parser goes. */
+/*
+ * Parses and appends a document if it is an Import or a PVC. Other kinds are skipped, because
+ * they may be Secrets or exceed the parser's nesting limit.
+ */
 static int add_document(json_t *documents, const char *text, size_t len, struct dc_err *err)
 {
     static const char import[] = "\nkind: Import\n", claim[] = "\nkind: " CLAIM "\n";
@@ -128,7 +134,7 @@ int dc_recovery_read_volumes(const char *text, size_t len, json_t **ret, struct 
     return dc_recovery_find_volumes(documents, ret, err);
 }
 
-/* --- The Import --- */
+/* --- Building the Import --- */
 
 json_t *dc_recovery_join_url(const char *url, const char *name)
 {

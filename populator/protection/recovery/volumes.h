@@ -1,48 +1,69 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * recovery/volumes.h - from the manifests of a backup to the Import of one volume. Pure.
+ * recovery/volumes.h - pure functions that turn a backup's manifests into an Import per volume.
  *
- * Drills, decant backups and Imports with spec.backup all go this way, so that a drill proves
- * what a recovery does.
+ * Restore tests (drills), `decant backups` and Imports with spec.backup all use this code, so a
+ * drill tests the same path as a real recovery.
  */
 #pragma once
 
 #include "base/text/json.h"
 
 /*
- * On a document of the manifests, as JSON: what it had in the cluster of the backup, and what
- * would keep kubectl apply from working on another one. Of a claim, storageClassName, storage
- * and dataSourceRef, its lineage and its snapshot's indications; of a StatefulSet, the class of
- * each template by its name.
+ * An annotation on objects in a backup's manifests. It holds, as JSON, original values that
+ * could make kubectl apply fail on another cluster. For a PVC: storageClassName, storage and
+ * dataSourceRef, plus its lineage and its snapshot's indications. For a StatefulSet: the
+ * StorageClass of each volumeClaimTemplate, by name.
  */
 #define DC_NOTE_ORIGINAL "protection.decant.dev/original"
 
-/* That annotation, as a new object; NULL: it has none. */
+/*
+ * Parses the DC_NOTE_ORIGINAL annotation. Returns a new object, or NULL if it is absent or
+ * invalid.
+ */
 json_t *dc_recovery_original(const json_t *document);
 
 /*
- * *ret: a new array, not empty, of {"name", "object", "version", "import", "claim"}: the name of
- * a volume, its object in the folder, the query that names a locked version or "", and its two
- * documents. DC_CORRUPT; the message quotes nothing of them.
+ * Lists the volumes in a backup's manifests. *ret is a new, non-empty array of objects with:
+ *   name           the volume's name
+ *   object         its object in the bucket, relative to the backup's prefix
+ *   version        the URL query that selects a locked object version, or ""
+ *   import, claim  its Import and PVC manifests
+ *
+ * Fails with DC_CORRUPT. The error message never quotes the manifests.
  */
 int dc_recovery_find_volumes(const json_t *documents, json_t **ret, struct dc_err *err);
-/* The same of their text, which is checked. */
+/* Like dc_recovery_find_volumes(), but first validates and parses the manifests' YAML text. */
 int dc_recovery_read_volumes(const char *text, size_t len, json_t **ret, struct dc_err *err);
 
-/* The lineage of a volume that is restored from this claim of a backup: a new string. */
+/*
+ * Returns the lineage (ancestry record) for a volume restored from this backed-up PVC, as a new
+ * JSON string.
+ */
 json_t *dc_recovery_lineage(const json_t *claim, const char *backup, const char *latest);
 
-/* Whoever writes the bucket chooses no server, login or key. */
+/*
+ * Where to read a backup. The caller supplies these values, so that write access to the bucket
+ * is not enough to choose the server, credentials or key.
+ */
 struct dc_recovery_place {
-    const json_t *bucket; /* as spec.s3 of an Import, with the url of all backups */
+    /* Shaped like an Import's spec.s3. The URL is the common prefix of all backups. */
+    const json_t *bucket;
     const char *key_secret;
     const char *backup;
-    const char *version;     /* a query for the object, or "" */
-    const char *compression; /* version 0.1.0 left that for an Import to guess */
+    const char *version; /* The URL query that selects an object version, or "". */
+    /* Used for backups from version 0.1.0, which did not record their compression. */
+    const char *compression;
 };
 
-/* The spec of the Import of one of those volumes. NULL: out of memory. */
+/*
+ * Builds the Import spec for an entry from dc_recovery_find_volumes(). Returns NULL if out of
+ * memory.
+ */
 json_t *dc_recovery_import(const json_t *volume, const struct dc_recovery_place *from);
 
-/* URL/NAME, before a region that may end the url. NULL: out of memory. */
+/*
+ * Appends "/name" to the URL's path, keeping any "#region" suffix. Returns NULL if out of
+ * memory.
+ */
 json_t *dc_recovery_join_url(const char *url, const char *name);

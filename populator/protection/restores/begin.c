@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/begin.c - the first status of a restore, or why it is refused. */
+/* restores/begin.c - validates a new restore and builds its initial status. */
 #include "restores/restores.h"
 
 #include <stdarg.h>
@@ -34,16 +34,19 @@ __attribute__((format(printf, 3, 4))) static bool refuse(struct dc_ws_refusal *r
     return false;
 }
 
-/* What is to become of what. */
+/* Maps the names in the snapshot to the names of the restored objects. */
 struct names {
-    const char *from, *to; /* workloads; the same: in place */
-    const char *only;      /* the one claim that is restored; NULL: all */
-    const char *claim;     /* ... and its new name                     */
+    const char *from, *to; /* Workload names. They are equal for an in-place restore. */
+    const char *only;      /* The only PVC to restore, or NULL for all. */
+    const char *claim;     /* The new name of the PVC `only`. */
 };
 
-/* --- Names of claims --- */
+/* --- PVC names --- */
 
-/* "data-db-0" of db is "data-copy-0" of copy. False: it is none of a template of the set. */
+/*
+ * Renames a StatefulSet's PVC: "data-db-0" becomes "data-copy-0" when db is restored as copy.
+ * Returns false if the PVC does not come from a volumeClaimTemplate.
+ */
 static bool rename_of_template(const json_t *workload, const struct names *n, const char *claim,
                                char ret[NAME_SIZE])
 {
@@ -75,7 +78,7 @@ static const char *rename_claim(const json_t *workload, const struct names *n,
     return ret;
 }
 
-/* --- What cannot be --- */
+/* --- Validation --- */
 
 static bool check_snapshot(const json_t *restore, const json_t *snapshot,
                            struct dc_ws_refusal *r)
@@ -142,7 +145,10 @@ static bool check_lock(const json_t *restore, const json_t *status,
                             dc_json_text_or_empty(rival, "metadata.name"));
 }
 
-/* Only what is replaced may be in the way. */
+/*
+ * An existing target must be the workload in the snapshot, and must be stopped unless the
+ * restore is allowed to stop it.
+ */
 static bool check_target(const json_t *restore, const struct names *n,
                          const struct dc_wr_findings *f, struct dc_ws_refusal *r)
 {
@@ -165,7 +171,7 @@ static bool check_target(const json_t *restore, const struct names *n,
     return true;
 }
 
-/* A pod that uses a claim under a name that is to be replaced. */
+/* Returns the name of a pod that uses the PVC, or NULL. */
 static const char *find_user(const json_t *pods, const char *claim)
 {
     const json_t *pod;
@@ -187,7 +193,7 @@ static bool check_claim(const struct dc_wr_findings *f, const char *old, const c
                       "%s %s exists, and is not the one in the snapshot; delete it, or choose "
                       "another name for the target",
                       exists ? "PVC" : "DataVolume", new);
-    /* Without a workload there is nothing that could be stopped. */
+    /* Without a target workload, the restore has no way to stop a pod that uses the PVC. */
     const char *user = exists && !f->workload ? find_user(f->pods, new) : NULL;
 
     return !user ||
@@ -217,11 +223,12 @@ static bool check_claims(const struct names *n, const struct dc_wr_findings *f,
     return true;
 }
 
-/* --- Where the volumes go --- */
+/* --- Volume placement --- */
 
 /*
- * Which pod uses a claim: the claims of a StatefulSet's templates end in its ordinal, and so do those of most operators,
- * which a selector finds. All others are used together.
+ * Returns the ordinal of the replica that uses a PVC. PVC names end in the ordinal for
+ * StatefulSets, and for most operators (whose PVCs are found by selector). All other PVCs count
+ * as replica 0.
  */
 static int64_t find_replica(const json_t *snapshot, const char *claim)
 {
@@ -243,7 +250,10 @@ static bool is_bound(const struct dc_wr_findings *f, const char *claim)
     return dc_json_text_is(dc_wr_find_named(f->claims, claim), "status.phase", "Bound");
 }
 
-/* The claim that it was taken of, or else another one of the same pod: the pod could run there. NULL: none is left. */
+/*
+ * Returns a bound PVC whose location suits the restored volume: the original, or else another
+ * PVC of the same replica. Returns NULL if there is none.
+ */
 static const char *find_near_claim(const struct dc_wr_findings *f, const char *claim)
 {
     int64_t replica = find_replica(f->snapshot, claim);
@@ -261,9 +271,9 @@ static const char *find_near_claim(const struct dc_wr_findings *f, const char *c
     return NULL;
 }
 
-/* --- The status --- */
+/* --- Building the status --- */
 
-/* value NULL: it goes. */
+/* Replaces the value of `key` if the key exists. A NULL value removes the key. */
 static bool rename_key(json_t *map, const char *key, const char *value)
 {
     if (!json_object_get(map, key))
@@ -271,23 +281,29 @@ static bool rename_key(json_t *map, const char *key, const char *value)
     return value ? dc_json_put(map, key, json_string(value)) : json_object_del(map, key) == 0;
 }
 
-/* What a copy says of the DataVolume that owns it, and of the machine whose state it has. machine NULL: it is of none. */
+/*
+ * Updates a renamed PVC's references to its DataVolume and to the VM whose state it stores. If
+ * `machine` is NULL, the references are removed.
+ */
 static bool rename_owners(json_t *claim, const char *name, const char *machine)
 {
     dc_wr_clean_copy(claim);
-    (void)json_object_del(json_object_get(claim, "spec"), "dataSourceRef"); /* may be absent */
+    (void)json_object_del(json_object_get(claim, "spec"), "dataSourceRef"); /* May be absent. */
     return rename_key(dc_json_at(claim, "metadata.annotations"), DC_NOTE_CDI_POPULATED_FOR,
                       machine ? name : NULL) &&
            rename_key(dc_json_at(claim, "metadata.labels"), DC_WS_LABEL_STATE_OF, machine);
 }
 
-/* The manifest of a claim that exists has its source, whatever the snapshot has recorded. */
+/*
+ * When a PVC is replaced, keep its current dataSourceRef rather than the one in the snapshot,
+ * so that it still matches the user's manifest.
+ */
 static bool keep_source(json_t *spec, const json_t *replaced)
 {
     json_t *source = dc_ws_declared_source(replaced);
 
     if (replaced)
-        (void)json_object_del(spec, "dataSourceRef"); /* may be absent */
+        (void)json_object_del(spec, "dataSourceRef"); /* May be absent. */
     return !source || json_object_set(spec, "dataSourceRef", source) == 0;
 }
 
@@ -349,7 +365,7 @@ static void rename_in(json_t *object, const char *key, const json_t *taken,
         (void)dc_json_put(object, key, json_string(rename_claim(taken, n, old, name)));
 }
 
-/* The claims, under their new names; DataVolumes have the names of theirs. */
+/* Points the workload at the renamed PVCs. A DataVolume has the same name as its PVC. */
 static void rename_claims(json_t *workload, const json_t *taken, const struct names *n)
 {
     json_t *each;
@@ -364,7 +380,7 @@ static void rename_claims(json_t *workload, const json_t *taken, const struct na
         rename_in(json_object_get(each, "metadata"), "name", taken, n);
 }
 
-/* Under another name, and with the claims under theirs. It does not run until somebody starts it. */
+/* Builds the restored workload, in the stopped state, with the new workload and PVC names. */
 static json_t *make_workload(const json_t *taken, const struct names *n)
 {
     dc_autojson json_t *workload = json_deep_copy(taken);
@@ -390,7 +406,10 @@ bool dc_wr_add_run_state(json_t *status, const json_t *workload)
             dc_json_put(status, "runStrategy", json_string(dc_wr_machine_strategy(workload))));
 }
 
-/* KubeVirt finds the files in that claim by the machine's name and UUID, which a copy loses. */
+/*
+ * Warns that a renamed VM loses its TPM and UEFI state. KubeVirt finds those files by the VM's
+ * name and UUID, and both change.
+ */
 static bool warn_of_state(json_t *status, const struct names *n)
 {
     const json_t *volume;

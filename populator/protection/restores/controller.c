@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * restores/controller.c - the reconciler of WorkloadRestores.
+ * restores/controller.c - the WorkloadRestore reconciler.
  *
- *     the caches show a change, or an action is done -> all that the restore is about is read from the API server ->
- *     the status is written if it has changed, and else one action is taken
+ * After a cache change or a completed action, it reads all related objects from the API server.
+ * It then writes the status if that changed, and otherwise takes one action.
  *
- * What a restore deletes cannot be had again, so nothing is concluded from a cache that may be behind: caches only say when to read.
+ * A restore deletes data irreversibly, so no decision is based on a cache, which may be stale.
+ * The caches only trigger reads.
  */
 #include <stdio.h>
 #include <string.h>
@@ -20,12 +21,18 @@
 #include "runtime/frame/health.h"
 #include "runtime/process/runtime.h"
 
-/* Workloads are not watched. While a restore waits, its target alone is read, ever less often: its pods tell most changes. */
+/*
+ * Workloads are not watched, so a waiting restore polls its target with exponential backoff.
+ * Most changes are noticed sooner through the pods.
+ */
 #define TARGET_FIRST_MS 2000
 #define TARGET_LAST_MS  120000
-/* Until something that was in the way is looked at again. */
+/* The retry delay after a conflict with a concurrent change. */
 #define OVERTAKEN_MS 1000
-/* Between two stops of a workload that somebody keeps starting, when there is no way back. */
+/*
+ * The interval between attempts to stop a workload that keeps being restarted, once the restore
+ * is too far along to be cancelled.
+ */
 #define STOP_AGAIN_MS 60000
 
 enum step { WOKEN, READ_NAMESPACE, READ_NAMED, READ_TARGET, ACTED };
@@ -36,15 +43,22 @@ struct context {
 
 struct state {
     bool has_stuck_copy;
-    json_t *found; /* between the rounds of a read */
+    json_t *found; /* Results of the first round of reads, kept for the second. */
     struct dc_wr_memory memory;
-    enum dc_wr_action action; /* that is under way */
-    size_t n_surplus;         /* of it: see dc_wr_add_requests() */
-    uint64_t stopped_ms;      /* when the workload was last stopped */
-    uint64_t cached,
-        target; /* hashes of the caches when the last read began, and of the workload that it found */
-    bool waits;                        /* that read left nothing to do */
-    uint64_t target_ms, target_due_ms; /* 0: the workload is not looked at */
+    enum dc_wr_action action; /* The action in progress. */
+    size_t n_surplus;         /* The result of dc_wr_add_requests() for `action`. */
+    uint64_t stopped_ms;      /* When the workload was last stopped. */
+    /*
+     * Hashes of the cached objects at the start of the last read, and of the workload that was
+     * read.
+     */
+    uint64_t cached, target;
+    bool waits; /* The last read found nothing to do. */
+    /*
+     * The polling interval for the workload (0 disables polling), and the time of the next
+     * poll.
+     */
+    uint64_t target_ms, target_due_ms;
 };
 
 /* --- When to read --- */
@@ -55,7 +69,10 @@ static uint64_t hash_version(uint64_t hash, const json_t *object)
                              dc_json_text_or_empty(object, "metadata.resourceVersion"));
 }
 
-/* The progress of a fill changes all the time, and is not shown here. */
+/*
+ * Hashes a Population's state, ignoring progress messages. They change constantly and do not
+ * appear in the restore's status.
+ */
 static uint64_t hash_population(uint64_t hash, const json_t *population)
 {
     const json_t *condition =
@@ -98,7 +115,7 @@ static uint64_t hash_pods(uint64_t hash, struct dc_view *v, const char *ns, cons
     return hash;
 }
 
-/* Of all that a wait can end with. */
+/* Hashes every cached object whose change could let a waiting restore continue. */
 static uint64_t hash_caches(struct dc_view *v, const json_t *restore)
 {
     const char *ns = dc_namespace(restore);
@@ -187,7 +204,7 @@ static void set_status(const struct dc_view *v, const json_t *restore, json_t *s
         out->counted = dc_series_of(c->finished, failed ? "failed" : "succeeded");
 }
 
-/* --- Deciding, from what was read --- */
+/* --- Acting on the objects that were read --- */
 
 static void begin_restore(const struct dc_view *v, const json_t *restore, const json_t *found,
                           struct dc_outcome *out)
@@ -213,7 +230,7 @@ static void begin_restore(const struct dc_view *v, const json_t *restore, const 
 static void begin_wait(const struct dc_view *v, const struct dc_wr_observation *seen,
                        const struct dc_wr_plan *plan, struct state *s)
 {
-    /* What the API server said is of no use after a wait. */
+    /* The results of earlier requests, including a dry run, are stale after a wait. */
     s->memory.verdict = DC_WR_UNTRIED;
     s->memory.refusal[0] = '\0';
     s->waits = true;
@@ -222,7 +239,10 @@ static void begin_wait(const struct dc_view *v, const struct dc_wr_observation *
     s->target_due_ms = v->now_ms + s->target_ms;
 }
 
-/* An action needs a read that began after the status was stored: see the lock. */
+/*
+ * Plans the next step. An action is taken only if the status was already stored when the read
+ * began; the locking described in restores.h depends on this.
+ */
 static void continue_restore(struct dc_view *v, const json_t *restore, const json_t *found,
                              struct state *s, struct dc_outcome *out)
 {
@@ -253,14 +273,19 @@ static void continue_restore(struct dc_view *v, const json_t *restore, const jso
     }
 }
 
-/* True: the outcome is made. Else the restore waits, or is to be read again. */
+/*
+ * Handles the responses to a round of reads. Returns true if `out` is complete, or false if the
+ * restore should wait or be read again.
+ */
 static bool follow_read(struct dc_view *v, const json_t *restore, struct state *s,
                         struct dc_outcome *out)
 {
     dc_autojson json_t *found = v->step == READ_NAMED ? dc_steal(s->found) : json_object();
     const json_t *listed;
 
-    /* The frame has waited after it already. */
+    /*
+     * After a request with an unknown result, read again. The runtime has already backed off.
+     */
     for (size_t i = 0; i < v->n_answers; i++)
         if (v->answers[i].answer == DC_KUBE_UNKNOWN)
             return false;
@@ -268,7 +293,10 @@ static bool follow_read(struct dc_view *v, const json_t *restore, struct state *
                                                                           &out->failure) != 0)
         return true;
 
-    /* A cache that is behind wakes it when it has caught up. */
+    /*
+     * The cached restore must match the listed one. If the cache is stale, its next update
+     * triggers another reconcile.
+     */
     listed = dc_wr_find_named(json_object_get(found, "restores"), dc_name(restore));
     if (hash_version(0, listed) != hash_version(0, restore))
         return !dc_kube_is_older(dc_json_str(listed, "metadata.resourceVersion"),
@@ -290,16 +318,22 @@ static bool follow_read(struct dc_view *v, const json_t *restore, struct state *
     return !s->waits;
 }
 
-/* --- What came of an action --- */
+/* --- Handling the responses to an action --- */
 
-/* Whether to look again is all that it takes. NOT_FOUND without a name: the kind is not installed. */
+/*
+ * Returns true if the request lost a race, so that reading again is enough. A 404 without an
+ * object name is different: it means that the kind is not installed.
+ */
 static bool is_overtaken(const struct dc_answer *reply)
 {
     return reply->answer == DC_KUBE_EXISTS || reply->answer == DC_KUBE_CONFLICT ||
            (reply->answer == DC_KUBE_NOT_FOUND && dc_json_str(reply->body, "details.name"));
 }
 
-/* A quota answers 403 without causes, which an admission policy gives. */
+/*
+ * Returns true if the response counts as success. A `surplus` dry-run request may exceed the
+ * quota. A quota's 403 has no details.causes, unlike that of an admission policy.
+ */
 static bool is_accepted(const struct state *s, const struct dc_answer *reply, bool surplus)
 {
     if (reply->answer == DC_KUBE_DENIED)
@@ -309,7 +343,7 @@ static bool is_accepted(const struct state *s, const struct dc_answer *reply, bo
            (reply->answer == DC_KUBE_EXISTS && s->action == DC_WR_TRY);
 }
 
-/* For the status. The log has the whole text. */
+/* Records a failed request for the status message. The log has the untruncated error. */
 static void note_refusal(struct dc_view *v, struct dc_wr_memory *m,
                          const struct dc_answer *reply)
 {
@@ -340,14 +374,20 @@ static void note_success(const struct dc_view *v, struct state *s)
     }
 }
 
-/* Its refusal is no verdict on the restore. */
+/*
+ * Records a rejected request for the undo snapshot separately, because it need not fail the
+ * restore.
+ */
 static void note_undo_answer(const struct dc_answer *reply, struct dc_wr_memory *m)
 {
     if (reply->answer == DC_KUBE_DENIED || reply->answer == DC_KUBE_INVALID)
         (void)snprintf(m->undo_refusal, sizeof m->undo_refusal, "%s", reply->err.msg);
 }
 
-/* True: the outcome is a wait. The frame has waited after all but the refusals of a dry run. */
+/*
+ * Records the responses to an action. Returns true if the restore must wait before it retries.
+ * Only a rejected dry run needs this; the runtime has already backed off after other failures.
+ */
 static bool note_answers(struct dc_view *v, struct state *s, struct dc_outcome *out)
 {
     const struct dc_answer *failed = NULL;
@@ -381,7 +421,7 @@ static bool note_answers(struct dc_view *v, struct state *s, struct dc_outcome *
 
 /* --- The reconciler --- */
 
-/* One that has ended has nothing to look at, unless it is still held. */
+/* Selects restores that are new, in progress, or still hold the lock or our finalizer. */
 static bool is_at_work(const struct dc_runtime_config *config, const json_t *restore)
 {
     (void)config;
@@ -471,7 +511,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     (void)settings;
     if (dc_metrics_add(dc_work_runtime(work)->metrics->all, &finished, &c->finished, err) != 0)
         return -1;
-    (void)dc_series_of(c->finished, "succeeded"); /* there as 0 */
+    (void)dc_series_of(c->finished, "succeeded"); /* Export both series with the value 0. */
     (void)dc_series_of(c->finished, "failed");
     return 0;
 }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/labels.c - labels and annotations by which others would fill, prune or adopt a restored object. */
+/*
+ * restores/labels.c - removes labels and annotations that would make other controllers
+ * populate, prune or adopt a restored object.
+ */
 #include "restores/objects.h"
 
 #include <string.h>
@@ -27,8 +30,8 @@ void dc_wr_clean_claim(json_t *claim)
 {
     static const char *const labels[] = {
         DC_PREFIX, (DC_PROTECTION_GROUP "/"),
-        "cdi.kubevirt.io/",          /* a DataImportCron deletes its outdated images */
-        "kubevirt.io/migrationName", /* KubeVirt takes it for the target of a migration */
+        "cdi.kubevirt.io/", /* A DataImportCron would delete the PVC as an outdated image. */
+        "kubevirt.io/migrationName", /* KubeVirt would treat the PVC as a migration target. */
     };
     static const char *const notes[] = {DC_NOTE_CDI_CLONE, DC_NOTE_CDI_CLONE_DONE};
 

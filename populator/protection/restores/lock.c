@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/lock.c - which of two restores goes on. */
+/* restores/lock.c - decides which of two conflicting restores may proceed. */
 #include "restores/restores.h"
 
 #include <string.h>
@@ -11,7 +11,10 @@ static bool is_in_progress(const json_t *restore)
     return dc_json_text_is(restore, "status.phase", "InProgress");
 }
 
-/* One that has failed still has to start the workload, which the next one would take for stopped. */
+/*
+ * A failed restore keeps the lock until it has restarted the workload. Otherwise the next
+ * restore would record the workload as originally stopped.
+ */
 bool dc_wr_holds_lock(const json_t *restore)
 {
     return is_in_progress(restore) || dc_json_bool(restore, "status.stopped");
@@ -22,7 +25,7 @@ static bool is_same_text(const json_t *a, const json_t *b, const char *path)
     return dc_json_text_is(a, path, dc_json_text_or_empty(b, path));
 }
 
-/* The kind decides the apiGroup, which may be left out. */
+/* The optional apiGroup is not compared, because the kind determines it. */
 static bool has_same_workload(const json_t *a, const json_t *b)
 {
     return !dc_json_text_is(a, "spec.target.kind", "PersistentVolumeClaim") &&

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/machine.c - running, halting and defining a virtual machine. Fields: kubevirt.io/api v1.6, core/v1/types.go and schema.go. */
+/*
+ * restores/machine.c - starts, stops and redefines a VM. The fields are from kubevirt.io/api
+ * v1.6, core/v1/types.go and schema.go.
+ */
 #include "restores/objects.h"
 
 #include <string.h>
@@ -53,7 +56,10 @@ json_t *dc_wr_machine_run_patch(const json_t *machine, const char *strategy)
     return take_patch(&p);
 }
 
-/* The spec of wanted, with whether it runs as machine says it. NULL: out of memory. */
+/*
+ * Returns a copy of the spec of `wanted` with the current run state of `machine`, or NULL if
+ * out of memory.
+ */
 static json_t *make_spec(const json_t *machine, const json_t *wanted)
 {
     static const char *const members[] = {"running", "runStrategy"};
@@ -63,7 +69,7 @@ static json_t *make_spec(const json_t *machine, const json_t *wanted)
     for (size_t i = 0; i < 2; i++) {
         json_t *value = json_object_get(now, members[i]);
 
-        (void)json_object_del(spec, members[i]); /* may be absent */
+        (void)json_object_del(spec, members[i]); /* May be absent. */
         if (value && json_object_set(spec, members[i], value) != 0)
             return NULL;
     }
@@ -74,7 +80,7 @@ json_t *dc_wr_machine_define_patch(const json_t *machine, const json_t *wanted)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
 
-    /* With its version: nobody is to have started it meanwhile. */
+    /* Test the resourceVersion too, in case the VM was started in the meantime. */
     dc_kube_patch_test_identity(&p, machine, true);
     dc_kube_patch_replace(&p, make_spec(machine, wanted), "spec");
     return take_patch(&p);
@@ -109,7 +115,9 @@ bool dc_wr_machine_halt(json_t *machine)
     return dc_json_put(spec, "runStrategy", json_string(DC_WR_HALTED));
 }
 
-/* Two machines cannot have the same addresses in a network, nor the same identity. KubeVirt makes new ones. */
+/*
+ * MAC addresses, UUIDs and serial numbers must be unique. KubeVirt generates the missing ones.
+ */
 void dc_wr_machine_renew(json_t *machine)
 {
     json_t *domain = dc_json_at(machine, "spec.template.spec.domain"), *interface;
@@ -118,10 +126,12 @@ void dc_wr_machine_renew(json_t *machine)
     size_t i;
 
     json_array_foreach (dc_json_at(domain, "devices.interfaces"), i, interface)
-        (void)json_object_del(interface, "macAddress"); /* all may be absent */
+        (void)json_object_del(interface, "macAddress"); /* May be absent. */
     (void)json_object_del(firmware, "uuid");
     (void)json_object_del(firmware, "serial");
-    /* A dump is of the memory of the first one, which KubeVirt adds when it is wanted. */
+    /*
+     * A memory dump belongs to the original VM. KubeVirt adds such a volume again on request.
+     */
     for (i = json_array_size(volumes); i > 0; i--)
         if (json_object_get(json_array_get(volumes, i - 1), "memoryDump"))
             (void)json_array_remove(volumes, i - 1);

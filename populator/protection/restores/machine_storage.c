@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * restores/machine_storage.c - the DataVolumes and the state of a restored machine. KubeVirt 1.9: pkg/virt-controller/watch/vm (handleDataVolumes) and
+ * restores/machine_storage.c - a restored VM's DataVolumes and its TPM and UEFI state. See
+ * KubeVirt 1.9: pkg/virt-controller/watch/vm (handleDataVolumes) and
  * pkg/storage/backend-storage (PVCForVMI).
  */
 #include "restores/objects.h"
@@ -10,7 +11,9 @@
 #include "runtime/names.h"
 #include "snapshots/workload.h"
 
-/* Also for a claim that had no DataVolume when the snapshot was taken. */
+/*
+ * Lets a DataVolume adopt a PVC, even one that had no DataVolume when the snapshot was taken.
+ */
 #define NOTE_ADOPTION "cdi.kubevirt.io/allowClaimAdoption"
 
 /* --- DataVolumes --- */
@@ -53,7 +56,7 @@ json_t *dc_wr_data_volume_patch(const json_t *data_volume)
                      dc_json_text_or_empty(data_volume, "metadata.name"));
 }
 
-/* --- The state --- */
+/* --- TPM and UEFI state --- */
 
 static bool is_state_of(const json_t *claim, const char *machine)
 {

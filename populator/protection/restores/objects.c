@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/objects.c - the claims, volumes and workloads that a restore writes. Field names: deploy/crds/workloadrestores.yaml. */
+/*
+ * restores/objects.c - builds the PVCs, PV patches and workloads that a restore writes. The
+ * field names are defined in deploy/crds/workloadrestores.yaml.
+ */
 #include "restores/objects.h"
 
 #include <string.h>
@@ -19,7 +22,7 @@ static const char *uid_of(const json_t *restore)
     return dc_json_text_or_empty(restore, "metadata.uid");
 }
 
-/* --- Copies --- */
+/* --- Temporary PVCs --- */
 
 json_t *dc_wr_owners_make(const json_t *restore)
 {
@@ -40,7 +43,7 @@ json_t *dc_wr_clone_make(const json_t *restore, const json_t *volume)
                      dc_json_text_or_empty(volume, "volumeSnapshotName"));
 }
 
-/* As it was, but not smaller than what the snapshot needs. */
+/* Returns the PVC spec from the snapshot, enlarged to restoreSize if necessary. */
 static json_t *make_claim_spec(const json_t *volume)
 {
     json_t *spec = json_deep_copy(dc_json_at(volume, "claim.spec"));
@@ -52,7 +55,10 @@ static json_t *make_claim_spec(const json_t *volume)
     return spec;
 }
 
-/* No pod uses a copy, so the scheduler does not place it: it goes where its pod was, and beside the other claims of that. */
+/*
+ * No pod uses the temporary PVC, so the scheduler does not place it. These annotations place it
+ * near the original PVC and with the other PVCs of the same replica.
+ */
 static json_t *make_copy_notes(const json_t *restore, const json_t *volume)
 {
     return json_pack(
@@ -79,7 +85,7 @@ json_t *dc_wr_copy_make(const json_t *restore, const json_t *volume)
                      dc_wr_owners_make(restore), "spec", spec);
 }
 
-/* --- The claim in the end, and its volume --- */
+/* --- The final PVC and its PV --- */
 
 json_t *dc_wr_claim_make(const json_t *restore, const json_t *volume)
 {
@@ -124,7 +130,10 @@ static json_t *make_claim_ref(const json_t *restore, const char *name, const cha
                      "namespace", ns_of(restore), "name", name, "uid", uid);
 }
 
-/* Without a UID: the claim does not exist yet. Nobody else gets the volume meanwhile. */
+/*
+ * Reserves the PV for the final PVC by name. The claimRef has no UID, because that PVC does not
+ * exist yet.
+ */
 json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
                                    const json_t *pv)
 {
@@ -138,7 +147,10 @@ json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
     return take_patch(&p);
 }
 
-/* Kubernetes never deletes a volume that is only reserved: it has to name a claim that is gone. */
+/*
+ * Kubernetes never deletes a PV that is merely reserved, so such a PV gets a claimRef with a
+ * UID that no PVC has.
+ */
 json_t *dc_wr_volume_drop_patch(const json_t *restore, const json_t *volume, const json_t *pv)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();

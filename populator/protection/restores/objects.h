@@ -5,118 +5,159 @@
 #include "kube/resource.h"
 #include "restores/plan.h"
 
-/* --- objects.c: claims, volumes and workloads --- */
+/* --- objects.c: PVCs, PVs and workloads --- */
 
-/* The UID of the restore: a label of copies and of restored claims, and an annotation of a workload that it has created. */
+/*
+ * Holds the restore's UID. It is a label on temporary PVCs, restored PVCs and the undo
+ * snapshot, and an annotation on a workload that the restore created.
+ */
 #define DC_WR_LABEL_UID DC_PROTECTION_GROUP "/restore-uid"
-/* On a WorkloadRestore that is at work. */
+/* Keeps a WorkloadRestore until it has finished or rolled back. */
 #define DC_WR_FINALIZER DC_PROTECTION_GROUP "/restore"
-/* Of a StatefulSet. "Delete": stopping it would have Kubernetes delete its claims. */
+/* If this StatefulSet field is "Delete", scaling to zero makes Kubernetes delete the PVCs. */
 #define DC_WR_WHEN_SCALED "spec.persistentVolumeClaimRetentionPolicy.whenScaled"
 
-/* volume: one of status.volumes. NULL, in all of them: out of memory. */
+/*
+ * In the functions below, `volume` is an entry of status.volumes, and a NULL result means out
+ * of memory.
+ */
 
-/* The ownerReferences of what goes with the restore. */
+/* Builds the ownerReferences for objects that are deleted with the restore. */
 json_t *dc_wr_owners_make(const json_t *restore);
 json_t *dc_wr_clone_make(const json_t *restore, const json_t *volume);
-/* The claim that is filled first. The restore owns it: it goes with a restore that is given up. */
+/*
+ * Builds the temporary PVC into which the snapshot is copied. The restore owns it, so
+ * cancelling the restore deletes it.
+ */
 json_t *dc_wr_copy_make(const json_t *restore, const json_t *volume);
-/* The claim in the end, which nobody owns. */
+/* Builds the final PVC, which has no owner. */
 json_t *dc_wr_claim_make(const json_t *restore, const json_t *volume);
 
-/* JSON Patches of a PersistentVolume. */
+/* These functions build JSON Patches for a PV. */
 json_t *dc_wr_volume_policy_patch(const json_t *restore, const json_t *pv, const char *policy);
 json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
                                    const json_t *pv);
-/* After it, the volume is deleted as soon as the copy is gone. */
+/* Builds a patch that makes Kubernetes delete the PV once its temporary PVC is gone. */
 json_t *dc_wr_volume_drop_patch(const json_t *restore, const json_t *volume, const json_t *pv);
 
-/* The workload as the status has it; with its namespace. */
+/* Builds the workload from status.workload, in the restore's namespace. */
 json_t *dc_wr_workload_make(const json_t *restore);
-/* A JSON Patch that gives the workload the pods of the snapshot. */
+/* Builds a JSON Patch that restores the workload's pod template from the snapshot. */
 json_t *dc_wr_template_patch(const json_t *restore, const json_t *workload);
-/* How many pods it is to have; of a virtual machine 1, unless it is halted. */
+/*
+ * Returns the desired number of replicas. For a VM, that is 0 if it is halted and otherwise 1.
+ */
 int64_t dc_wr_count_replicas(const json_t *workload);
 /*
- * A merge patch that holds only for this version of the workload. when_scaled NULL: of its subresource scale. Else of the
- * StatefulSet itself, whose controller never sees one change without the other.
+ * Builds a merge patch that scales this resourceVersion of the workload. If `when_scaled` is
+ * NULL, send it to the scale subresource. Otherwise send it to the StatefulSet, so that both
+ * fields change atomically.
  */
 json_t *dc_wr_scale_patch(const json_t *workload, int64_t replicas, const char *when_scaled);
 
-/* --- labels.c: what a restored object must not keep, as others would act on it --- */
+/* --- labels.c: removing metadata that other controllers would act on --- */
 
-/* Those by which a claim is filled, pruned, or taken for a temporary one. */
+/* Removes metadata that would get the PVC populated, pruned or treated as temporary. */
 void dc_wr_clean_claim(json_t *claim);
-/* Of a claim or a workload under a new name: those by which a tool takes it for one that it has created, and prunes it. */
+/*
+ * Removes tracking metadata from a renamed PVC or workload, so that the tool that created the
+ * original does not prune the copy.
+ */
 void dc_wr_clean_copy(json_t *object);
 
-/* --- machine.c: how a virtual machine is stopped, started, defined again and copied --- */
+/* --- machine.c: stopping, starting, redefining and copying a VM --- */
 
 /*
- * Whether one runs is part of its spec: runStrategy, or running in older ones, never both. KubeVirt starts and stops it.
+ * The run strategy of a stopped VM. KubeVirt starts and stops a VM according to
+ * spec.runStrategy or the older spec.running; a VM never has both.
  */
 
 #define DC_WR_HALTED "Halted"
 
 bool dc_wr_is_machine(const json_t *workload);
-/* Its run strategy; running is "Always". */
+/* Returns the VM's run strategy. `running: true` counts as "Always". */
 const char *dc_wr_machine_strategy(const json_t *machine);
-/* Whether it runs, or will without anybody's help. */
+/* Returns true if the VM is running or will start automatically. */
 bool dc_wr_machine_runs(const json_t *machine);
 
-/* JSON Patches. NULL: out of memory. */
+/* Builds a JSON Patch that sets the VM's run strategy. Returns NULL if out of memory. */
 json_t *dc_wr_machine_run_patch(const json_t *machine, const char *strategy);
-/* All but whether it runs becomes what it is in wanted. */
+/*
+ * Builds a JSON Patch that gives the VM the spec of `wanted`, except for the run state. Returns
+ * NULL if out of memory.
+ */
 json_t *dc_wr_machine_define_patch(const json_t *machine, const json_t *wanted);
 bool dc_wr_machine_is_defined(const json_t *machine, const json_t *wanted);
 
-/* A merge patch, after which object is deleted with the machine. It holds only for this version of object. */
+/* Builds a merge patch that makes the VM the owner of this resourceVersion of `object`. */
 json_t *dc_wr_machine_owner_patch(const json_t *machine, const json_t *object);
 
-/* Make a definition one of a machine that is off. False: out of memory. */
+/* Sets a VM manifest to the stopped state. Returns false if out of memory. */
 bool dc_wr_machine_halt(json_t *machine);
-/* ... and one that can run beside the machine that it was taken of. */
+/*
+ * Removes unique identifiers from a VM manifest, so that the copy can run beside the original.
+ */
 void dc_wr_machine_renew(json_t *machine);
 
-/* --- machine_storage.c: its DataVolumes, and the claim with the state of TPM and UEFI --- */
+/* --- machine_storage.c: a VM's DataVolumes, and the PVC with its TPM and UEFI state --- */
 
 /*
- * KubeVirt creates the missing DataVolume of a template only if its source still exists and may be cloned. It takes over one
- * that exists without asking. Of the claims with the label DC_WS_LABEL_STATE_OF it uses whichever it finds first.
+ * KubeVirt creates a template's missing DataVolume only if the source still exists and may be
+ * cloned, but adopts an existing DataVolume unconditionally. For TPM and UEFI state, it uses
+ * the first PVC that it finds with the label DC_WS_LABEL_STATE_OF.
  */
 
-/* volume: one of status.volumes. What makes an object or a patch answers NULL when out of memory. */
+/*
+ * `volume` is an entry of status.volumes. Functions that build an object or a patch return NULL
+ * if out of memory.
+ */
 
-/* Its entry in the dataVolumeTemplates of the restored machine. NULL: it has none. Borrowed. */
+/* Returns the volume's entry in the restored VM's dataVolumeTemplates (borrowed), or NULL. */
 const json_t *dc_wr_find_data_volume_template(const json_t *restore, const json_t *volume);
-/* One that takes over the restored claim, and reads no source. */
+/* Builds a DataVolume that adopts the restored PVC instead of importing its source. */
 json_t *dc_wr_data_volume_make(const json_t *template);
-/* A merge patch: an existing one is not to create its claim again, but to take the restored one. */
+/*
+ * Builds a merge patch that makes an existing DataVolume adopt the restored PVC instead of
+ * recreating its own.
+ */
 json_t *dc_wr_data_volume_patch(const json_t *data_volume);
 
-/* Whether claim has the state of a machine whose state is restored into another claim. */
+/*
+ * Returns true if `claim` stores a VM's TPM and UEFI state, and the restore puts that state in
+ * a different PVC.
+ */
 bool dc_wr_is_other_state(const json_t *restore, const json_t *claim);
-/* Whether claim has the state of machine, and would stay when that is deleted. */
+/*
+ * Returns true if `claim` stores the VM's TPM and UEFI state but has no owner, so it would
+ * outlive the VM.
+ */
 bool dc_wr_is_unowned_state(const json_t *claim, const json_t *machine);
-/* A merge patch after which KubeVirt does not find the claim. Its data stays. */
+/*
+ * Builds a merge patch that removes the label by which KubeVirt finds a VM's state PVC. The
+ * data is kept.
+ */
 json_t *dc_wr_state_unlabel_patch(const json_t *claim);
 
-/* --- revisions.c: its instance type and preference --- */
+/* --- revisions.c: a VM's instance type and preference --- */
 
 /*
- * KubeVirt refuses a machine whose revision does not exist, so they are created first. They belong to the restore until the
- * machine has them.
+ * KubeVirt rejects a VM that references a missing ControllerRevision, so the revisions are
+ * created first. The restore owns them until it hands them to the VM.
  */
 
 /*
- * List those that are to be created in status.revisions, and name them in status.workload. machine: the target, if it
- * exists; what it has already stays. False: out of memory.
+ * Lists the ControllerRevisions to create in status.revisions, and references them in
+ * status.workload. `machine` is the existing VM or NULL; a revision that it already uses is
+ * reused. Returns false if out of memory.
  */
 bool dc_wr_add_revisions(json_t *status, const json_t *snapshot, const json_t *machine);
 
-/* found: ControllerRevisions by their names. */
+/* Compares status.revisions with `found`, which maps names to existing ControllerRevisions. */
 enum dc_wr_revisions dc_wr_revisions_state(const json_t *restore, const json_t *found,
                                            const json_t *machine);
 
-/* revision: one of status.revisions. NULL: out of memory. */
+/*
+ * Builds the ControllerRevision for an entry of status.revisions. Returns NULL if out of
+ * memory.
+ */
 json_t *dc_wr_revision_make(const json_t *restore, const json_t *revision);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/observe.c - from what was read of the API server to what the plan asks. */
+/* restores/observe.c - turns the objects read from the API server into the plan's input. */
 #include "restores/restores.h"
 
 #include <stdio.h>
@@ -49,9 +49,13 @@ const char *dc_wr_volume_name(const json_t *volume, const json_t *claims)
     return noted ? noted : is_bound(copy) ? dc_json_str(copy, "spec.volumeName") : NULL;
 }
 
-/* --- The copy --- */
+/* --- The temporary PVC --- */
 
-/* Kubernetes binds a claim to any free volume that fits. Users cannot write the mark of a fill, which is on the volume. */
+/*
+ * Returns true if Decant populated the PV for this restore. Being bound is not enough, because
+ * Kubernetes may bind any matching free PV. Users cannot forge the annotation, since it is on
+ * the PV.
+ */
 static bool is_filled(const struct dc_wr_observation *s, const json_t *volume, const json_t *pv)
 {
     const char *from = dc_json_annotation(pv, DC_NOTE_POPULATED_FROM);
@@ -71,7 +75,10 @@ static bool is_clone_of(const json_t *clone, const json_t *volume)
                            dc_json_text_or_empty(volume, "volumeSnapshotName"));
 }
 
-/* Of this copy: that of an earlier one of its name may still be there. */
+/*
+ * Returns the Population owned by this PVC, ignoring one left by an earlier PVC of the same
+ * name.
+ */
 static const json_t *find_population(const struct dc_wr_observation *s, const json_t *copy)
 {
     const json_t *population = copy ? find_in(s, "populations", dc_name(copy)) : NULL;
@@ -113,7 +120,10 @@ static const char *find_problem(const struct dc_wr_observation *s,
     return error[0] ? error : "its copy has failed";
 }
 
-/* Progress is left to the Population: it changes all the time. */
+/*
+ * Returns what the copy is waiting for, or "". Progress messages are omitted because they
+ * change constantly.
+ */
 static const char *find_wait(const struct dc_wr_observation *s, const json_t *copy)
 {
     const json_t *population = find_population(s, copy);
@@ -127,7 +137,7 @@ static const char *find_wait(const struct dc_wr_observation *s, const json_t *co
     return message;
 }
 
-/* --- The claim and its volume --- */
+/* --- The user's PVC and the new PV --- */
 
 static void observe_claim(const struct dc_wr_observation *s, const struct dc_wr_objects *x,
                           struct dc_wr_volume *ret)
@@ -152,7 +162,10 @@ static void observe_claim(const struct dc_wr_observation *s, const struct dc_wr_
     ret->claim.bound = !dc_json_text_is(x->claim, "spec.volumeName", "");
 }
 
-/* Not one that an administrator has given to somebody else, nor one whose deletion has begun. */
+/*
+ * Returns false if an administrator has given the PV to another PVC, or if its deletion has
+ * begun.
+ */
 static bool is_available(const struct dc_wr_observation *s, const json_t *volume,
                          const json_t *pv)
 {
@@ -233,7 +246,10 @@ static void observe_volume(const json_t *volume, size_t i, struct dc_wr_observat
 
 /* --- Pods --- */
 
-/* Whether it holds a claim that is to go, or to lose its label. */
+/*
+ * Returns true if the pod uses a PVC that the restore must delete, or one of the VM state PVCs
+ * in `states`.
+ */
 static bool is_in_the_way(const json_t *pod, const struct dc_wr_observation *s,
                           const json_t *states)
 {
@@ -271,7 +287,10 @@ static void observe_pods(struct dc_wr_observation *s, const json_t *states)
 
 /* --- The workload --- */
 
-/* Templates are compared, as of others only that is restored; of a machine all but whether it runs. */
+/*
+ * Compares only what a restore changes: the pod template, or for a VM the whole spec except the
+ * run state.
+ */
 static bool is_restored(const json_t *workload, const json_t *wanted)
 {
     if (dc_wr_is_machine(wanted))
@@ -280,7 +299,10 @@ static bool is_restored(const json_t *workload, const json_t *wanted)
                       dc_json_at(wanted, "spec.template"));
 }
 
-/* One that the restore has created is right as admission has left it: a machine gets its identity there. */
+/*
+ * A workload that this restore created counts as restored even if it differs from the snapshot,
+ * because admission webhooks add fields such as a VM's UUID.
+ */
 static enum dc_wr_workload find_workload_state(const struct dc_wr_observation *s)
 {
     const json_t *wanted = dc_json_at(s->restore, "status.workload");
@@ -320,7 +342,10 @@ static void observe_workload(struct dc_wr_observation *s)
     o->deletes_claims.was = dc_json_text_is(s->restore, "status.whenScaled", "Delete");
 }
 
-/* states: gets the claims that are to lose their label. */
+/*
+ * Observes a VM's storage. Appends to `states` the outdated state PVCs, whose label must be
+ * removed.
+ */
 static void observe_machine(struct dc_wr_observation *s, json_t *states)
 {
     struct dc_wr_observed *o = &s->observed;
@@ -348,7 +373,7 @@ bool dc_wr_lacks_data_volume(const struct dc_wr_observation *s, size_t i)
            (!x->data_volume || dc_json_is_deleting(x->data_volume));
 }
 
-/* --- What the restore does not bring back --- */
+/* --- Objects that are not restored --- */
 
 static void add_to_list(char *list, size_t size, const char *kind, const char *name)
 {
@@ -394,7 +419,7 @@ static void name_not_restored(struct dc_wr_observation *s)
     }
 }
 
-/* --- All of it --- */
+/* --- Entry points --- */
 
 void dc_wr_observe(const json_t *restore, const json_t *found,
                    const struct dc_wr_memory *memory, struct dc_wr_observation *ret)

@@ -2,8 +2,9 @@
 /*
  * restores/old_volumes.c - keeps a replaced PV if deleting it could destroy data (I20).
  *
- * Some drivers store snapshots inside their volume. Deleting the old volume would then destroy the
- * undo snapshot and every earlier one. The record is on the PV, because it outlives the restore.
+ * Some drivers store snapshots inside their volume. Deleting the old volume would then destroy
+ * the undo snapshot and every earlier one. The record is on the PV, because it outlives the
+ * restore.
  */
 #include "restores/restores.h"
 
@@ -11,10 +12,13 @@
 #include "runtime/storage/traits.h"
 #include "runtime/storage/volume_snapshots.h"
 
-/* The UID of the replaced PVC. A PV that an administrator has given to another PVC is left alone. */
+/*
+ * The UID of the replaced PVC. A PV that an administrator has given to another PVC is left
+ * alone.
+ */
 #define NOTE_REPLACED_CLAIM DC_PREFIX "replaced-claim-uid"
 
-enum { LISTING_SNAPSHOTS = 1 }; /* view->step */
+enum { LISTING_SNAPSHOTS = 1 }; /* A value of view->step. */
 enum { ITEMS_PER_PAGE = 250, RETRY_MS = 60000 };
 
 bool dc_wr_endangers_snapshots(const json_t *volume, const json_t *classes)

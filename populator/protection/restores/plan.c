@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/plan.c - the next step of a restore, and its condition. */
+/* restores/plan.c - decides a restore's next step and its Complete condition. */
 #include "restores/plan.h"
 
 #include <stdarg.h>
@@ -42,7 +42,7 @@ static bool is_lost(const struct dc_wr_volume *v)
     return v->noted && !v->volume.exists;
 }
 
-/* NULL: none. */
+/* Returns a volume whose new PV has disappeared, or NULL. */
 static const struct dc_wr_volume *find_lost(const struct dc_wr_observed *o)
 {
     for (size_t i = 0; i < o->n_volumes; i++)
@@ -56,7 +56,10 @@ static bool is_given_up(const struct dc_wr_observed *o)
     return o->phase == DC_WR_FAILED || (o->deleting && !o->replacing);
 }
 
-/* The reclaim policy was changed to keep it. What no claim has used goes, if it is private. */
+/*
+ * Returns the cleanup step for the new PV of a failed or cancelled restore, which may still be
+ * set to Retain. A disposable PV is deleted; any other is kept or gets its reclaim policy back.
+ */
 static enum dc_wr_step return_volume(const struct dc_wr_volume *v)
 {
     if (v->volume.may_be_used)
@@ -78,8 +81,9 @@ static enum dc_wr_step replace_claim(const struct dc_wr_volume *v)
         return DC_WR_KEEP_OLD;
     if (v->claim.refilled)
         return DC_WR_MARK_DATA_VOLUME;
+    /* An unbound old PVC would bind to the reserved PV, so delete it first. */
     if (v->claim.is == DC_WR_OLD && !v->claim.bound)
-        return remove; /* it would take the reserved volume with it */
+        return remove;
     if (v->copy.exists)
         return v->copy.deleting ? DC_WR_WAIT_FOR_VOLUME : DC_WR_DELETE_COPY;
     if (!v->volume.reserved)
@@ -103,7 +107,7 @@ enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i)
 
     if (is_given_up(o))
         return return_volume(v);
-    /* The restored set cannot become whole any more: what is left of the old one stays. */
+    /* If a new PV is lost, the restore cannot complete, so keep the remaining old PVCs. */
     if (o->replacing && (is_lost(v) || (intact && find_lost(o))))
         return DC_WR_DONE;
     if (v->claim.is == DC_WR_NEW_CLAIM && o->replacing)
@@ -119,7 +123,7 @@ enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i)
     return o->replacing ? replace_claim(v) : DC_WR_COMPLETE;
 }
 
-/* --- All of them --- */
+/* --- All volumes --- */
 
 static bool is_waiting(enum dc_wr_step step)
 {
@@ -128,7 +132,10 @@ static bool is_waiting(enum dc_wr_step step)
            step == DC_WR_WAIT_FOR_FOREIGN || step == DC_WR_NOTE;
 }
 
-/* The first step that one of them has to do; where all wait, the first of these. */
+/*
+ * Returns the earliest step that some volume can carry out. If all are waiting, returns the
+ * earliest waiting step.
+ */
 static enum dc_wr_step find_step(const struct dc_wr_observed *o)
 {
     enum dc_wr_step first = DC_WR_DONE, active = DC_WR_DONE;
@@ -168,9 +175,11 @@ static bool has_copies(const struct dc_wr_observed *o)
     return false;
 }
 
-/* --- The condition --- */
+/* --- The Complete condition --- */
 
-/* reason NULL: more of the message so far. */
+/*
+ * Sets the condition's reason and message. If `reason` is NULL, appends to the message instead.
+ */
 __attribute__((format(printf, 3, 4))) static void say(struct dc_wr_plan *p, const char *reason,
                                                       const char *fmt, ...)
 {
@@ -224,7 +233,7 @@ static void say_replacing(const struct dc_wr_observed *o, enum dc_wr_step step,
             name);
 }
 
-/* What the API server said to it last. */
+/* Appends the API server's last error to the message. */
 static void say_refusal(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
     if (!o->memory->refusal[0])
@@ -235,7 +244,7 @@ static void say_refusal(const struct dc_wr_observed *o, struct dc_wr_plan *p)
         o->memory->refusal);
 }
 
-/* --- What cannot become better by waiting, as long as all can stay as it was --- */
+/* --- Permanent problems that fail a restore before it replaces anything --- */
 
 static bool say_volume_problem(const struct dc_wr_volume *v, struct dc_wr_plan *p)
 {
@@ -258,7 +267,7 @@ static bool needs_stop(const struct dc_wr_observed *o)
            (o->replicas > 0 || (o->deletes_claims.was && o->deletes_claims.is && o->user[0]));
 }
 
-/* False: there is none. */
+/* Returns true and sets the condition if there is a permanent problem. */
 static bool say_problem(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
     for (size_t i = 0; i < o->n_volumes; i++)
@@ -296,7 +305,10 @@ static void wait_for_pod(const struct dc_wr_observed *o, const char *pod, struct
         o->replacing ? "" : GIVE_UP);
 }
 
-/* False: nothing uses the old claims, or is about to. */
+/*
+ * Stops the workload or waits for it to stop. Returns false if nothing uses the old PVCs or is
+ * about to.
+ */
 static bool plan_stop(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
     if (needs_stop(o) && o->memory->stops < DC_WR_STOPS) {
@@ -333,9 +345,9 @@ static void wait_for_deletion(struct dc_wr_plan *p)
         "finalizers");
 }
 
-/* --- The snapshot by which it can be undone --- */
+/* --- The undo snapshot --- */
 
-/* False: there is none to delete. */
+/* Plans to delete the undo snapshot. Returns false if that is unnecessary or was rejected. */
 static bool drop_undo(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
     if (!o->undo.exists || o->undo.deleting || o->memory->undo_refusal[0])
@@ -344,10 +356,15 @@ static bool drop_undo(const struct dc_wr_observed *o, struct dc_wr_plan *p)
     return true;
 }
 
-/* Nothing uses the old claims. False: they may be replaced. */
+/*
+ * Takes the undo snapshot once the old PVCs are unused. Returns false when they may be
+ * replaced.
+ */
 static bool plan_undo(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
-    /* Kubernetes keeps a claim while its VolumeSnapshot is not ready. */
+    /*
+     * Delete a skipped snapshot: Kubernetes keeps a PVC while its VolumeSnapshot is not ready.
+     */
     if (o->undo.phase == DC_WR_UNDO_SKIPPED)
         return drop_undo(o, p);
     if (!o->undo.wanted || (o->undo.ready && !o->undo.problem[0]))
@@ -370,12 +387,15 @@ static bool plan_undo(const struct dc_wr_observed *o, struct dc_wr_plan *p)
     return true;
 }
 
-/* All copies are complete. Nobody is stopped for a restore that could not go on afterwards. */
+/*
+ * Prepares to replace the PVCs once all copies are complete. The workload is stopped only after
+ * a dry run shows that the restore can finish.
+ */
 static void plan_replacement(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
     bool passed = o->memory->verdict == DC_WR_PASSED;
 
-    /* What is written from here on would not be in that snapshot. */
+    /* The workload can write again, which makes the undo snapshot out of date. */
     if (o->undo.phase != DC_WR_UNDO_NONE && (needs_stop(o) || o->user[0] || o->runs)) {
         if (drop_undo(o, p))
             return;
@@ -411,7 +431,10 @@ static bool needs_start(const struct dc_wr_observed *o)
            (o->replicas < o->wanted || (o->deletes_claims.was && !o->deletes_claims.is));
 }
 
-/* DataVolumes come before their machine: KubeVirt would create them from their sources. */
+/*
+ * DataVolumes are created before their VM. Otherwise KubeVirt would create them from their
+ * original sources.
+ */
 static enum dc_wr_action find_definition_action(const struct dc_wr_observed *o)
 {
     if (o->machine.other_state)
@@ -468,7 +491,7 @@ static void plan_workload(const struct dc_wr_observed *o, struct dc_wr_plan *p)
     }
 }
 
-/* --- The whole --- */
+/* --- The restore as a whole --- */
 
 static void plan_copies(const struct dc_wr_observed *o, enum dc_wr_step step,
                         struct dc_wr_plan *p)
@@ -502,7 +525,10 @@ static void plan_claims(const struct dc_wr_observed *o, enum dc_wr_step step,
     }
 }
 
-/* False: it may go on. Of two that both are replacing, the second goes on when the first has ended. */
+/*
+ * Fails or waits if another restore conflicts. Returns false if this one may proceed. If both
+ * are already replacing PVCs, the second waits for the first.
+ */
 static bool plan_rival(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
     if (!o->rival.name[0] || (o->replacing && !o->rival.is_first))
@@ -536,7 +562,8 @@ static void plan_progress(const struct dc_wr_observed *o, struct dc_wr_plan *p)
     } else if (o->replacing) {
         plan_claims(o, p->step, p);
     } else if (o->revisions == DC_WR_REVISIONS_MISSING) {
-        p->action = DC_WR_CREATE_REVISIONS; /* KubeVirt refuses even a dry run without them */
+        /* KubeVirt rejects even a dry run if the VM's ControllerRevisions are missing. */
+        p->action = DC_WR_CREATE_REVISIONS;
         say_copying(o, p);
     } else if (p->step == DC_WR_COMPLETE) {
         plan_replacement(o, p);
@@ -548,16 +575,20 @@ static void plan_progress(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 }
 
 /*
- * It has failed, or somebody has deleted it before anything was replaced: all is to be as before. In a namespace that is
- * being deleted only the volumes matter, and the rights for the rest are gone.
+ * Rolls back a restore that failed, or that was deleted before it replaced anything. In a
+ * terminating namespace only the PVs are cleaned up, because the permissions for the rest are
+ * gone.
  */
 static void plan_return(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 {
-    /* Kubernetes deletes them with the restore, or with the namespace. */
+    /* Kubernetes deletes the temporary PVCs with the restore or the namespace. */
     bool leaves_copies = o->abandoned || (o->deleting && o->memory->verdict == DC_WR_DENIED);
 
     p->step = find_step(o);
-    /* First, as a snapshot that is being taken keeps the workload from being changed. */
+    /*
+     * Delete the undo snapshot first, because a snapshot in progress blocks changes to the
+     * workload.
+     */
     if (!o->replacing && !o->abandoned && drop_undo(o, p))
         return;
     if (!o->replacing)

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * restores/plan.h - what happens next to a WorkloadRestore, and what its status says. A pure function.
+ * restores/plan.h - a pure function that decides a WorkloadRestore's next action and status.
  *
- *     dry run -> each volume is copied from its VolumeSnapshot into a claim of its own -> all copies are complete -> dry run
- *         -> the workload is stopped -> a snapshot of the old claims -> dry run -> `replacing` is in the status, and there is no way back:
- *         copy's claim deleted, its volume kept -> volume reserved -> old claim deleted -> claim created under the old name
- *     -> the definition is restored -> the workload is started again, if it ran
+ * 1. After a dry run, copy each VolumeSnapshot into a temporary PVC (the "copy").
+ * 2. After another dry run, stop the workload and take an undo snapshot of the old PVCs.
+ * 3. After a last dry run, set status.replacing. Until then, cancelling changes nothing.
+ * 4. For each volume: delete the temporary PVC but retain its PV, reserve the PV, delete the
+ *    old PVC, and create a PVC of the same name.
+ * 5. Restore the workload's definition, and start the workload if it was running.
  *
- * Each step is seen in the cluster, so whoever looks next goes on there. Until `replacing`, giving up leaves all as it was.
- * The volume is reserved while the old claim still exists: whoever creates a claim of that name first gets the restored data.
+ * Every step is visible in the cluster, so a restarted controller can resume. The PV is
+ * reserved before the old PVC is deleted, so the next PVC of that name gets the restored data,
+ * whoever creates it.
  */
 #pragma once
 #include <stdbool.h>
@@ -17,59 +20,67 @@
 
 #include "snapshots/begin.h"
 
-/* A workload that runs again after this many stops has a controller that starts it. */
+/*
+ * If a workload is running again after this many stops, assume that another controller restarts
+ * it.
+ */
 #define DC_WR_STOPS 3
 
-/* The reason of the one failure after which the workload is not started again. */
+/* The only failure reason that leaves the workload stopped. */
 #define DC_WR_VOLUME_LOST "VolumeLost"
 
 enum dc_wr_phase { DC_WR_NEW, DC_WR_IN_PROGRESS, DC_WR_SUCCEEDED, DC_WR_FAILED };
 
 enum dc_wr_claim {
     DC_WR_NO_CLAIM,
-    DC_WR_OLD,           /* was there when the restore began */
-    DC_WR_FOREIGN_CLAIM, /* somebody has created it since: never deleted */
-    DC_WR_NEW_CLAIM,     /* names the restored volume */
+    DC_WR_OLD, /* The PVC existed when the restore began. */
+    /* Somebody else created the PVC during the restore. It is never deleted. */
+    DC_WR_FOREIGN_CLAIM,
+    DC_WR_NEW_CLAIM, /* The PVC references the restored PV. */
 };
 
-/* Texts are borrowed; "" where there is none. */
+/* The observed state of one volume. Strings are borrowed, and "" when absent. */
 struct dc_wr_volume {
-    const char *name; /* of the claim, in the end */
+    const char *name; /* The name of the final PVC. */
     struct {
         bool exists, deleting, bound;
         bool lacks_clone;
-        const char *problem; /* why it cannot be filled */
-        const char *wait;    /* what its fill waits for */
+        const char *problem; /* Why the temporary PVC cannot be populated. */
+        const char *wait;    /* What the temporary PVC is waiting for. */
     } copy;
     struct {
         enum dc_wr_claim is;
         bool deleting, bound;
-        bool refilled; /* a DataVolume would create it again, and fill it from its source */
-        /* Deleting it would delete its volume, and perhaps that volume's snapshots. */
+        /*
+         * If the PVC were deleted, its DataVolume would recreate it from the original source.
+         */
+        bool refilled;
+        /* Deleting the PVC would delete its PV, and perhaps that PV's snapshots. */
         bool endangers_snapshots;
-        /* A pod may be writing to it, and its volume is not kept. */
+        /* A pod may be writing to the PVC, and its PV is not permanently retained. */
         bool endangers_writes;
     } claim;
-    bool noted; /* the status says which PersistentVolume it is */
+    bool noted; /* The name of the new PV is recorded in the status. */
     struct {
         bool exists;
-        bool kept;        /* reclaim policy Retain               */
-        bool reserved;    /* for the claim, by its name          */
-        bool settled;     /* has the reclaim policy that it is to have */
-        bool disposable;  /* filled for this restore, and never bound to the claim */
+        bool kept;     /* The reclaim policy is Retain. */
+        bool reserved; /* The claimRef has the final PVC's name. */
+        bool settled;  /* The PV has its final reclaim policy. */
+        /* The PV was populated for this restore and never bound to the final PVC. */
+        bool disposable;
         bool may_be_used; /* The restore may have finished before etcd was restored. */
-        bool set_aside;   /* It survives the deletion of the copy. */
-        bool dropped;     /* is deleted as soon as the copy is */
+        bool set_aside;   /* The PV survives the deletion of the temporary PVC. */
+        bool dropped;     /* The PV will be deleted with the temporary PVC. */
     } volume;
 };
 
-/* In order. Those that wait have nothing to do. */
+/* The steps for one volume, in order. The WAIT steps send no requests. */
 enum dc_wr_step {
     DC_WR_COPY,
     DC_WR_WAIT_FOR_COPY,
-    DC_WR_NOTE, /* into the status, with the next one that is written */
+    DC_WR_NOTE, /* Record the new PV in the next status update. */
     DC_WR_KEEP,
-    DC_WR_COMPLETE,     /* until `replacing` */
+    DC_WR_COMPLETE,     /* The copy is complete; wait for status.replacing. */
     DC_WR_KEEP_WRITTEN, /* Keep an old volume that was used after the undo snapshot. */
     DC_WR_KEEP_OLD,
     DC_WR_MARK_DATA_VOLUME,
@@ -83,99 +94,128 @@ enum dc_wr_step {
     DC_WR_WAIT_FOR_CLAIM,
     DC_WR_SETTLE,
     DC_WR_SET_ASIDE, /* Keep a volume that may have been used. */
-    DC_WR_DROP,      /* of a restore that is given up */
+    DC_WR_DROP,      /* Delete the new PV of a failed or cancelled restore. */
     DC_WR_DONE,
 };
 
 enum dc_wr_workload {
-    DC_WR_NO_WORKLOAD, /* claims are all there is */
+    DC_WR_NO_WORKLOAD, /* Only PVCs are restored. */
     DC_WR_MISSING,
     DC_WR_DELETING,
-    DC_WR_FOREIGN, /* somebody has created it since the restore began: never changed */
+    /* Somebody else created the workload during the restore. It is never changed. */
+    DC_WR_FOREIGN,
     DC_WR_DIFFERENT,
     DC_WR_RESTORED,
 };
 
-/* Of a virtual machine: see objects.h. */
+/* The state of the ControllerRevisions for a VM's instance type and preference. */
 enum dc_wr_revisions {
-    DC_WR_REVISIONS_DONE, /* also if there are none */
+    DC_WR_REVISIONS_DONE, /* All are in place, or none is needed. */
     DC_WR_REVISIONS_MISSING,
-    DC_WR_REVISIONS_FOREIGN, /* one has the name, and other content */
+    DC_WR_REVISIONS_FOREIGN, /* A revision of the same name has different content. */
     DC_WR_REVISIONS_UNOWNED,
 };
 
-/* status.undo.phase: of the snapshot of the old claims. */
+/* The values of status.undo.phase. The undo snapshot preserves the PVCs that are replaced. */
 enum dc_wr_undo {
     DC_WR_UNDO_NONE,
-    DC_WR_UNDO_TAKING, /* until `replacing`: it is taken again if the claims are used meanwhile */
+    /*
+     * Lasts until status.replacing is set. The snapshot is retaken if the PVCs are used before
+     * then.
+     */
+    DC_WR_UNDO_TAKING,
     DC_WR_UNDO_READY,
     DC_WR_UNDO_SKIPPED,
 };
 
-/* What came of the last requests. */
+/* The result of the last API requests. */
 enum dc_wr_verdict {
     DC_WR_UNTRIED,
-    DC_WR_PASSED,  /* they were a dry run, and nothing has happened since */
-    DC_WR_DENIED,  /* a right, a quota, a policy: a person can change that */
-    DC_WR_INVALID, /* they can never succeed */
+    DC_WR_PASSED,  /* A dry run succeeded, and nothing has happened since. */
+    DC_WR_DENIED,  /* Rejected by RBAC, a quota or a policy, which a person can fix. */
+    DC_WR_INVALID, /* The requests can never succeed. */
 };
 
-/* What only the running controller knows of a restore. Losing it costs a repetition. */
+/*
+ * State that is kept only in the controller's memory. If it is lost, some steps are repeated.
+ */
 struct dc_wr_memory {
     enum dc_wr_verdict verdict;
-    char refusal[DC_WS_TEXT_SIZE]; /* by the API server; "": the last requests were done */
-    unsigned stops;                /* of the workload so far */
-    bool updated; /* the definition was written: what differs since, admission has added */
+    /* The API server's error, or "" if the last requests succeeded. */
+    char refusal[DC_WS_TEXT_SIZE];
+    unsigned stops; /* How often the workload has been stopped. */
+    /*
+     * The workload's definition was written, so remaining differences come from admission
+     * webhooks.
+     */
+    bool updated;
     bool undo_overdue;
-    char undo_refusal[DC_WS_TEXT_SIZE]; /* to create or delete that snapshot; "": none */
+    /* The error from creating or deleting the undo snapshot, or "". */
+    char undo_refusal[DC_WS_TEXT_SIZE];
 };
 
 struct dc_wr_observed {
     enum dc_wr_phase phase;
     const struct dc_wr_volume *volumes;
     size_t n_volumes;
-    bool held, deleting; /* our finalizer; somebody wants it gone */
-    bool abandoned;      /* its namespace is being deleted: nothing can be created there */
+    /* Whether the restore has our finalizer, and whether it is being deleted. */
+    bool held, deleting;
+    bool abandoned; /* The namespace is being deleted, so nothing can be created in it. */
     bool replacing;
     struct {
-        const char *
-            name; /* another restore of the same claims, see the lock in restores.h; "": none */
+        /*
+         * Another active restore of the same PVCs or workload, or "". See the locking in
+         * restores.h.
+         */
+        const char *name;
         bool is_first;
     } rival;
-    const char *user;     /* a pod that uses one of the old claims; "": none */
-    const char *stranger; /* one of these that does not end with the workload */
+    const char *user; /* A pod that uses one of the old PVCs, or "". */
+    /* A pod that uses an old PVC and does not stop with the workload, or "". */
+    const char *stranger;
     enum dc_wr_workload workload;
     enum dc_wr_revisions revisions;
     struct {
         bool other_state, unowned_state, lacks_data_volume;
-    } machine;                /* see objects.h */
-    const char *warning;      /* status.warning; NULL: none */
-    const char *missing;      /* "Secret a, ConfigMap b": what it needs and was not there */
-    const char *not_restored; /* "a, b": its claims that the snapshot does not have */
-    int64_t replicas, wanted; /* of the workload; wanted: as it ran before, 0: it did not */
+    } machine;
+    const char *warning; /* status.warning, or NULL. */
+    /* Missing objects that the workload needs, as in "Secret a, ConfigMap b". */
+    const char *missing;
+    /* The workload's PVCs that are not in the snapshot, as in "a, b". */
+    const char *not_restored;
+    /* The workload's replica count at present, and before it was stopped. */
+    int64_t replicas, wanted;
     bool runs;
-    bool stops;   /* the policy allows to stop it */
-    bool stopped; /* by this restore, which has to start it again */
+    bool stops;   /* targetReadinessPolicy allows stopping the workload. */
+    bool stopped; /* This restore stopped the workload and must restart it. */
     struct {
-        bool is, was; /* now; and before it was stopped */
-    } deletes_claims; /* a StatefulSet with whenScaled: Delete */
+        /*
+         * Whether the StatefulSet has whenScaled: Delete, and whether it had before it was
+         * stopped.
+         */
+        bool is, was;
+    } deletes_claims;
     struct {
         enum dc_wr_undo phase;
-        bool wanted, required; /* wanted: also, there is data to lose */
+        /*
+         * `wanted` means that the policy asks for a snapshot and that the restore changes
+         * something.
+         */
+        bool wanted, required;
         bool exists, deleting, ready;
         const char *name;
-        const char *problem; /* why there will be none, or was none; "": none */
+        const char *problem; /* Why no usable undo snapshot can be taken, or "". */
     } undo;
     const struct dc_wr_memory *memory;
-    const char *reason, *message; /* of the condition Complete so far */
+    const char *reason, *message; /* From the current Complete condition. */
 };
 
 enum dc_wr_action {
     DC_WR_REST,
     DC_WR_BEGIN,
-    DC_WR_STEP, /* see step: for each volume that is there */
+    DC_WR_STEP, /* Carry out the plan's `step` for every volume that has reached it. */
     DC_WR_HOLD,
-    DC_WR_TRY, /* what is still to be written, as a dry run */
+    DC_WR_TRY, /* Send the remaining writes as a dry run. */
     DC_WR_STOP,
     DC_WR_TAKE_UNDO,
     DC_WR_DROP_UNDO,
@@ -187,25 +227,26 @@ enum dc_wr_action {
     DC_WR_START,
     DC_WR_OWN_REVISIONS,
     DC_WR_OWN_STATE,
-    DC_WR_DISCARD, /* the copies */
-    DC_WR_RELEASE, /* our finalizer */
+    DC_WR_DISCARD, /* Delete the temporary PVCs. */
+    DC_WR_RELEASE, /* Remove our finalizer. */
 };
 
 struct dc_wr_plan {
     enum dc_wr_action action;
     enum dc_wr_step step;
-    bool polls; /* REST: look again soon */
+    bool polls; /* With DC_WR_REST, poll the workload while waiting. */
     enum dc_wr_phase phase;
     bool replacing, stopped;
     enum dc_wr_undo undo;
-    const char *reason; /* of the condition Complete */
+    const char *reason; /* The reason for the Complete condition. */
     char message[4 * DC_WS_TEXT_SIZE];
 };
 
-/* Of o->volumes[i]. */
+/* Returns the next step for o->volumes[i]. */
 enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i);
-/* *ret borrows from o. */
+/* Decides the next action and status. *ret borrows strings from `o`. */
 void dc_wr_plan_next(const struct dc_wr_observed *o, struct dc_wr_plan *ret);
 
-const char *dc_wr_phase_name(enum dc_wr_phase phase); /* "InProgress"; "" for a new one */
+/* Returns the value for status.phase, such as "InProgress", or "" for a new restore. */
+const char *dc_wr_phase_name(enum dc_wr_phase phase);
 enum dc_wr_phase dc_wr_phase_of(const char *name);

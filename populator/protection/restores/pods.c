@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/pods.c - which pods hold a claim, and which of them end with the workload. Kubernetes v1.36: pkg/controller/volume/pvcprotection, and pkg/controller/deployment. */
+/*
+ * restores/pods.c - finds the pods that block a PVC's deletion, and whether they stop with the
+ * workload. See Kubernetes v1.36: pkg/controller/volume/pvcprotection and
+ * pkg/controller/deployment.
+ */
 #include "restores/restores.h"
 
 #include <stdio.h>
@@ -21,7 +25,10 @@ bool dc_wr_pod_holds(const json_t *pod, const char *claim)
     return dc_ws_pod_uses(pod, claim);
 }
 
-/* A ReplicaSet is named after its Deployment and its template. It does not delete pods that have ended. */
+/*
+ * A ReplicaSet's name is the Deployment's name plus the template hash. Finished pods do not
+ * count, because scaling down does not delete them.
+ */
 static bool is_of_deployment(const json_t *pod, const json_t *deployment)
 {
     const json_t *set = dc_find_owner(pod, "ReplicaSet");

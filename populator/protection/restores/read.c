@@ -1,20 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/read.c - two rounds of reads: the namespace, and then the objects that are named there. */
+/*
+ * restores/read.c - reads in two rounds: the namespace's objects, then the objects that they
+ * reference.
+ */
 #include "base/num.h"
 #include "restores/restores.h"
 #include "snapshots/workload.h"
 
-/* Of one kind in a namespace, in one answer. A restore that has begun adds its own, and may have stopped a workload. */
+/*
+ * The most objects of one kind that a namespace may contain. The limit is higher once a restore
+ * has begun, because it adds objects itself and may have stopped a workload.
+ */
 #define OBJECTS_MAX       2000
 #define OBJECTS_MAX_BEGUN 20000
 
 /* --- The namespace --- */
 
-/* What is read first; the workload comes last, as not every restore has one. */
+/* The first round of reads. The workload is last because not every restore has one. */
 static const struct {
-    const char *member; /* of `found` */
+    const char *member; /* The key in `found` that receives the result. */
     enum dc_kube_kind kind;
-    const char *name; /* its path in the restore; NULL: all of the namespace */
+    /* The JSON path of the object's name in the restore, or NULL to list the namespace. */
+    const char *name;
 } reads[] = {
     {"restores", DC_KUBE_WORKLOADRESTORE, NULL},
     {"claims", DC_KUBE_PVC, NULL},
@@ -43,7 +50,10 @@ void dc_wr_read_namespace(struct dc_outcome *out, const json_t *restore)
     }
 }
 
-/* What fails leaves nothing that could be concluded from; only a namespace that may not be read counts as staying. */
+/*
+ * Stores one response in `found`. Any error but 404 fails the whole read, except that a
+ * Namespace we may not read is assumed not to be terminating.
+ */
 static int keep_reply(json_t *found, size_t i, const struct dc_answer *reply,
                       struct dc_err *err)
 {
@@ -72,9 +82,12 @@ int dc_wr_keep_namespace(json_t *found, const struct dc_view *v, struct dc_err *
     return 0;
 }
 
-/* --- What is named there --- */
+/* --- Referenced objects --- */
 
-/* found["asked"] gets an element for each request: the member of `found` that its answer goes to, or the reference. */
+/*
+ * Adds a request and appends `asked` to found["asked"]. `asked` is the key in `found` that
+ * receives the response, or the reference whose existence is being checked.
+ */
 static void read_object(struct dc_outcome *out, json_t *found,
                         const struct dc_kube_request *request, json_t *asked)
 {
@@ -95,7 +108,7 @@ static bool find_kind(const json_t *reference, enum dc_kube_kind *ret)
     return false;
 }
 
-/* What the workload needs besides its claims. */
+/* Checks whether the workload's Secrets, ConfigMaps and ServiceAccounts exist. */
 static void read_references(struct dc_outcome *out, const json_t *restore, json_t *found)
 {
     struct dc_kube_request request = {
@@ -112,7 +125,7 @@ static void read_references(struct dc_outcome *out, const json_t *restore, json_
     }
 }
 
-/* The new ones, and those of the claims that they replace. */
+/* Reads the new PVs and the PVs that they replace. */
 static void read_volumes(struct dc_outcome *out, const json_t *restore, json_t *found)
 {
     const json_t *claims = json_object_get(found, "claims"), *volume;
@@ -156,7 +169,7 @@ void dc_wr_read_named(struct dc_outcome *out, const json_t *restore, json_t *fou
         read_object(out, found, &request, json_string("undos"));
 }
 
-/* A reference that may not be read is not known to be missing. */
+/* A referenced object counts as missing only after a 404, not when access is denied. */
 int dc_wr_keep_named(json_t *found, const struct dc_view *v, struct dc_err *err)
 {
     bool kept = dc_json_put(found, "volumes", json_object()) &&

@@ -6,7 +6,7 @@
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/new_claim.h"
 
-/* In one go. A machine has one such claim, or two. */
+/* The most VM state PVCs to unlabel in one batch. A VM normally has one or two. */
 #define OTHER_STATES 16
 
 static void add_request(struct dc_outcome *out, enum dc_kube_verb verb, struct dc_kube_ref ref,
@@ -22,7 +22,7 @@ static void add_create(struct dc_outcome *out, const struct dc_wr_observation *s
                 (struct dc_kube_ref){kind, dc_namespace(s->restore), NULL, NULL}, body);
 }
 
-/* Only as it was seen: it may have been bound since. */
+/* Deletes the PVC only if it is unchanged, because it may have been bound since it was read. */
 static void add_delete_claim(struct dc_outcome *out, const json_t *restore, const json_t *claim)
 {
     dc_destroy_unchanged(out, DC_KUBE_PVC, claim, dc_user_order(restore, dc_uid(claim)));
@@ -42,7 +42,7 @@ static json_t *make_volume_patch(const json_t *restore, const struct dc_wr_objec
         step == DC_WR_KEEP ? "Retain" : dc_json_text_or_empty(x->volume, "reclaimPolicy"));
 }
 
-/* What one volume needs for its step, which is none that waits. */
+/* Adds the requests for one volume's step, which must not be a waiting step. */
 static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, size_t i,
                      enum dc_wr_step step)
 {
@@ -107,7 +107,10 @@ static struct dc_kube_ref make_target_ref(const struct dc_wr_observation *s)
     return dc_ref_of(kind, s->workload);
 }
 
-/* whenScaled: Delete is lifted with the stop, and comes back with the start. */
+/*
+ * Stops or starts the workload. A StatefulSet's whenScaled: Delete is changed to Retain while
+ * it is stopped.
+ */
 static void add_run_request(struct dc_outcome *out, const struct dc_wr_observation *s,
                             bool starts)
 {
@@ -198,7 +201,10 @@ static void add_dry_run(struct dc_outcome *out, const struct dc_wr_observation *
         add_run_request(out, s, false);
     add_revisions(out, s, true);
     add_other_states(out, s);
-    /* Their names may be taken: the API server says so only when all else is accepted. */
+    /*
+     * These names may still be in use. The dry run is useful anyway, because the API server
+     * reports AlreadyExists only after all other checks pass.
+     */
     for (size_t i = 0; i < s->observed.n_volumes; i++)
         add_step(out, s, i, DC_WR_CREATE);
     for (size_t i = 0; i < out->n_requests; i++)

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/revisions.c - the instance type and preference of a restored machine. ControllerRevision v1, Kubernetes API reference v1.36. */
+/*
+ * restores/revisions.c - a restored VM's instance type and preference. See ControllerRevision
+ * v1 in the Kubernetes API reference v1.36.
+ */
 #include "restores/objects.h"
 
 #include <string.h>
@@ -8,7 +11,7 @@
 #include "runtime/names.h"
 #include "snapshots/workload.h"
 
-/* One for each machine and snapshot: a second restore finds it there. */
+/* The name depends on the VM and the snapshot, so a repeated restore reuses the revision. */
 static json_t *make_name(const json_t *status, const json_t *snapshot, const char *matcher)
 {
     char machine[DC_LABEL_SIZE];
@@ -30,7 +33,7 @@ static bool add_revision(json_t *status, const json_t *snapshot, const json_t *m
     if (!wanted || (current && dc_json_text_is(recorded, "name", current)))
         return true;
     if (!recorded) {
-        (void)json_object_del(wanted, "revisionName"); /* may be absent */
+        (void)json_object_del(wanted, "revisionName"); /* May be absent. */
         return true;
     }
     dc_autojson json_t *name = make_name(status, snapshot, matcher);

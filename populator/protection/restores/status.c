@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* restores/status.c - the status that goes with a plan. */
+/* restores/status.c - builds a restore's status from its plan. */
 #include "restores/restores.h"
 
 #include "runtime/condition.h"
@@ -11,11 +11,15 @@ static json_t *make_conditions(const json_t *before, bool is, const char *reason
 {
     json_t *condition = dc_condition_make("Complete", is, reason, message, before, now);
 
-    (void)json_object_del(condition, "lastHeartbeatTime"); /* of CDI's kinds alone */
+    /* Only CDI's kinds have this field. */
+    (void)json_object_del(condition, "lastHeartbeatTime");
     return json_pack("[o]", condition);
 }
 
-/* A volume that was to outlive its claim passes that on to the one that replaces it. */
+/*
+ * Records the new PV and its final reclaim policy. The new PV inherits Retain from the PV that
+ * it replaces, unless Decant set that policy to protect snapshots.
+ */
 static bool note_volume(json_t *volume, const struct dc_wr_objects *x, bool replacing)
 {
     if (!x->pv)
@@ -29,7 +33,10 @@ static bool note_volume(json_t *volume, const struct dc_wr_objects *x, bool repl
            dc_json_put(volume, "reclaimPolicy", json_string("Retain"));
 }
 
-/* How it runs when it is stopped counts: copying may have taken hours. */
+/*
+ * Records the workload's run state at the time it is stopped. The state at the start of the
+ * restore may be hours old.
+ */
 static bool note_stop(json_t *status, const struct dc_wr_observation *s,
                       const struct dc_wr_plan *plan)
 {
@@ -47,7 +54,7 @@ static bool note_not_restored(json_t *status, const struct dc_wr_observation *s)
 {
     if (s->observed.phase != DC_WR_IN_PROGRESS || !dc_wr_knows_objects(s->restore))
         return true;
-    (void)json_object_del(status, "claimsNotRestored"); /* may be absent */
+    (void)json_object_del(status, "claimsNotRestored"); /* May be absent. */
     return json_array_size(s->not_restored) == 0 ||
            json_object_set(status, "claimsNotRestored", s->not_restored) == 0;
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * restores/undo.c - the WorkloadSnapshot of the old claims, by which a restore is undone.
+ * restores/undo.c - the WorkloadSnapshot of the old PVCs, which lets a user undo a restore.
  *
- * spec.undo has a default. Where it is missing, the CRD is of a release that would drop status.undo, and none is taken.
+ * The CRD gives spec.undo a default. If the field is missing, an older CRD is installed that
+ * would prune status.undo, so no snapshot is taken.
  */
 #include "restores/restores.h"
 
@@ -26,7 +27,7 @@ static bool loses_data(const struct dc_wr_volume *v)
     return v->claim.is == DC_WR_OLD && v->claim.bound && !v->claim.deleting;
 }
 
-/* A claim whose data is replaced, and that snapshot has not; NULL: none. */
+/* Returns the name of a PVC whose data is replaced but is not in `snapshot`, or NULL. */
 static const char *find_left_out(const struct dc_wr_observation *s, const json_t *snapshot)
 {
     for (size_t i = 0; i < s->observed.n_volumes; i++)
@@ -36,7 +37,10 @@ static const char *find_left_out(const struct dc_wr_observation *s, const json_t
     return NULL;
 }
 
-/* found: what has the name of the snapshot. ret stays "" if there is no problem. */
+/*
+ * Describes why the undo snapshot is unusable, or leaves `ret` empty. `found` is the
+ * WorkloadSnapshot with the expected name, whoever created it.
+ */
 static void find_problem(const struct dc_wr_observation *s, const json_t *found,
                          char ret[DC_WS_TEXT_SIZE])
 {
@@ -71,7 +75,10 @@ static void find_problem(const struct dc_wr_observation *s, const json_t *found,
             message[0] ? ": " : "", message);
 }
 
-/* Of the workload that the restore has found, as a new array. NULL: no snapshot can be taken of it. */
+/*
+ * Returns a new array of the existing workload's PVC names, or NULL if no snapshot of the
+ * workload is possible.
+ */
 static json_t *list_workload_claims(const struct dc_wr_observation *s)
 {
     const json_t *claims = json_object_get(s->found, "claims"), *name;
@@ -90,7 +97,7 @@ static json_t *list_workload_claims(const struct dc_wr_observation *s)
     return json_incref(used.claims);
 }
 
-/* A workload that is switched to other claims loses no data, but has to be switched back. */
+/* Switching a workload to other PVCs loses no data, but still counts as a change to undo. */
 static bool changes_anything(const struct dc_wr_observation *s)
 {
     dc_autojson json_t *used = list_workload_claims(s);
@@ -132,7 +139,7 @@ int64_t dc_wr_undo_deadline(const json_t *restore)
            dc_json_int(restore, "spec.undo.timeoutSeconds");
 }
 
-/* The restore replaces the data of this claim, or takes the label of a machine's state off it. */
+/* Returns true if the restore replaces this PVC's data or removes its VM state label. */
 static bool is_changed(const struct dc_wr_observation *s, const json_t *claim)
 {
     for (size_t i = 0; i < s->observed.n_volumes; i++)
@@ -142,7 +149,10 @@ static bool is_changed(const struct dc_wr_observation *s, const json_t *claim)
            dc_json_text_is(claim, "status.phase", "Bound");
 }
 
-/* The workload with the claims that it uses, and the further ones that are changed. */
+/*
+ * Builds the undo snapshot's spec.source: the workload, plus any changed PVCs that it does not
+ * use.
+ */
 static json_t *make_source(const struct dc_wr_observation *s)
 {
     dc_autojson json_t *used = list_workload_claims(s);
@@ -159,7 +169,7 @@ static json_t *make_source(const struct dc_wr_observation *s)
     return dc_steal(source);
 }
 
-/* Nobody owns it: deleting a restore deletes no data. */
+/* The undo snapshot has no owner, so deleting a finished restore deletes no data. */
 json_t *dc_wr_undo_make(const struct dc_wr_observation *s)
 {
     const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_WORKLOADSNAPSHOT);

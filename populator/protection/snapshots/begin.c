@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/begin.c - the first status of a WorkloadSnapshot: its volumes, their classes, and the record of its workload. */
+/*
+ * snapshots/begin.c - builds a WorkloadSnapshot's initial status: the volumes, their snapshot
+ * classes, and a copy of the workload's manifest.
+ */
 #include "snapshots/begin.h"
 
 #include <stdarg.h>
@@ -42,7 +45,7 @@ __attribute__((format(printf, 3, 4))) static bool refuse(struct dc_ws_refusal *r
     return false;
 }
 
-/* --- Classes, and whether all volumes are taken as a group --- */
+/* --- Choosing snapshot classes and group snapshots --- */
 
 static bool is_default(const json_t *class, const char *note)
 {
@@ -52,8 +55,8 @@ static bool is_default(const json_t *class, const char *note)
 }
 
 /*
- * The only class of the driver, or else the only one whose annotation note is "true". Classes are VolumeSnapshotClasses or
- * VolumeGroupSnapshotClasses. NULL: *ret_count says if there are several.
+ * Returns the name of the driver's only snapshot class, or else of its only default class
+ * (annotation `note` is "true"), or NULL. *ret_count is the number of classes for the driver.
  */
 static const char *find_class(const json_t *classes, const char *driver, const char *note,
                               size_t *ret_count)
@@ -81,7 +84,7 @@ static json_t *make_no_group(const char *reason, json_t *message)
     return json_pack("{sb ss so}", "used", false, "reason", reason, "message", message);
 }
 
-/* Of all volumes; NULL: they have several. */
+/* Returns the CSI driver that all volumes share, or NULL if they differ. */
 static const char *find_driver(const json_t *volumes, const json_t *found)
 {
     const char *driver = NULL;
@@ -132,7 +135,7 @@ json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
                      "volumeGroupSnapshotClassName", class);
 }
 
-/* --- Each claim --- */
+/* --- Recording each PVC --- */
 
 static bool check_claim(const json_t *claim, const char *name, struct dc_ws_refusal *r)
 {
@@ -151,8 +154,8 @@ static bool check_claim(const json_t *claim, const char *name, struct dc_ws_refu
 }
 
 /*
- * Annotations, without those that are about the volume of the old object, or about how it was written or filled. NULL:
- * none.
+ * Returns the annotations worth restoring, or NULL if there are none. Omits those about how the
+ * original was bound, applied or populated.
  */
 static json_t *record_notes(const json_t *object)
 {
@@ -175,8 +178,9 @@ static json_t *record_notes(const json_t *object)
 }
 
 /*
- * An Import records the lineage on the PV; a recovery or a WorkloadRestore, on the PVC. Any other
- * volume begins a line. NULL: nothing is known.
+ * Returns the volume's lineage (ancestry record), or NULL if unknown. An Import stores it on
+ * the PV; a recovery or WorkloadRestore stores it on the PVC. Any other volume starts a new
+ * lineage.
  */
 static json_t *record_lineage(const json_t *claim, const json_t *volume)
 {
@@ -190,7 +194,10 @@ static json_t *record_lineage(const json_t *claim, const json_t *volume)
     return l.line[0] ? json_string(dc_lineage_format(&l, text)) : NULL;
 }
 
-/* The DataVolume that owns a claim takes over the restored one, and does not fill it again. */
+/*
+ * Returns the PVC's annotations plus its lineage. If a DataVolume owns the PVC, adds the
+ * annotation that makes it adopt the restored PVC instead of populating it again.
+ */
 static json_t *record_claim_notes(const json_t *claim, const json_t *volume)
 {
     const json_t *owner = dc_find_owner(claim, "DataVolume");
@@ -205,7 +212,9 @@ static json_t *record_claim_notes(const json_t *claim, const json_t *volume)
     return notes;
 }
 
-/* Without those that other snapshots put on it for a moment. NULL: none. */
+/*
+ * Returns the PVC's labels without the temporary group snapshot labels, or NULL if it has none.
+ */
 static json_t *record_claim_labels(const json_t *claim)
 {
     json_t *labels = json_copy(dc_json_at(claim, "metadata.labels"));
@@ -219,12 +228,12 @@ static json_t *record_claim_labels(const json_t *claim)
     return labels;
 }
 
-/* What a new claim has to be like. */
+/* Builds the manifest from which a restore recreates the PVC. */
 static json_t *record_claim(const json_t *claim, const json_t *volume)
 {
     dc_autojson json_t *spec = json_deep_copy(dc_json_at(claim, "spec"));
 
-    (void)json_object_del(spec, "volumeName"); /* may be absent */
+    (void)json_object_del(spec, "volumeName"); /* May be absent. */
     (void)json_object_del(spec, "dataSource");
     if (!dc_ws_declared_source(claim))
         (void)json_object_del(spec, "dataSourceRef");
@@ -279,7 +288,10 @@ static bool add_volume(json_t *status, const json_t *snapshot, const json_t *cla
                                     "claim", record_claim(claim, volume)));
 }
 
-/* A PVC that stays Pending has no data, and must not stop the scheduled snapshots of the others. */
+/*
+ * A PVC that stays Pending has no data, and must not stop the scheduled snapshots of the
+ * others.
+ */
 static bool is_stuck(const json_t *status, const json_t *snapshot, const json_t *claim)
 {
     return claim && !dc_json_str(claim, "spec.volumeName") &&
@@ -312,7 +324,7 @@ static bool add_volumes(json_t *status, const json_t *snapshot, const json_t *na
     return true;
 }
 
-/* --- What is there besides --- */
+/* --- Recording the workload and its pods --- */
 
 static json_t *record_workload(const json_t *workload)
 {
@@ -324,7 +336,10 @@ static json_t *record_workload(const json_t *workload)
                      record_notes(workload), "spec", json_object_get(workload, "spec"));
 }
 
-/* Pods that use any of the volumes and have no hook: how many, and the name of one. */
+/*
+ * Counts the pods that use any of the volumes but have no pre hook. *ret_name is the name of
+ * one of them.
+ */
 static size_t count_users(const json_t *status, const json_t *pods, const char **ret_name)
 {
     const json_t *pod, *volume;
@@ -344,7 +359,7 @@ static size_t count_users(const json_t *status, const json_t *pods, const char *
     return count;
 }
 
-/* Members that would be empty are left out. */
+/* Stores the pods' hooks in status[member], unless there are none. */
 static bool add_hooks(json_t *status, const json_t *pods, const char *when, const char *member)
 {
     dc_autojson json_t *hooks =
@@ -389,7 +404,7 @@ static bool add_indications(json_t *status, const json_t *pods)
                                        excluded));
 }
 
-/* --- All of it --- */
+/* --- The complete status --- */
 
 static bool check_volumes(const json_t *status, const char *source, size_t found,
                           struct dc_ws_refusal *r)
@@ -409,7 +424,10 @@ static bool check_volumes(const json_t *status, const char *source, size_t found
     return refuse(r, "NoVolumes", "%s has no PVCs; expected at least one", source);
 }
 
-/* Whoever may see the snapshot could read what is in them. */
+/*
+ * Records referenced Secrets, ConfigMaps and ServiceAccounts by name only. Their contents would
+ * be visible to anyone who can read the snapshot.
+ */
 static bool add_references(json_t *status, const json_t *workload)
 {
     dc_autojson json_t *references = dc_ws_find_references(workload);
@@ -424,7 +442,10 @@ static bool add_references(json_t *status, const json_t *workload)
                                        json_array_size(references)));
 }
 
-/* How those that use the volumes come to rest, and what to know of it. */
+/*
+ * Records the hooks that quiesce the pods or VM, and indications of how consistent the snapshot
+ * is.
+ */
 static bool add_users(json_t *status, const json_t *snapshot, const struct dc_ws_findings *f)
 {
     bool is_machine =

@@ -1,75 +1,93 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/begin.h - what a new WorkloadSnapshot takes and records, or why it is refused. Pure functions.
+ * snapshots/begin.h - pure functions that validate a new WorkloadSnapshot and build its initial
+ * status.
  *
- * The status that it makes is all that the rest goes by, and a restore: the workload and its claims may be gone then.
+ * Later steps and restores rely only on that status, because the workload and its PVCs may be
+ * gone by then.
  */
 #pragma once
 #include "base/text/json.h"
 #include "runtime/names.h"
 #include "snapshots/workload.h"
 
-/* What was found of the source, all in the same moment. NULL: not there. */
+/* The objects read for a new snapshot. A member is NULL if the object does not exist. */
 struct dc_ws_findings {
-    const json_t *workload;      /* NULL for a selector           */
-    const json_t *claims;        /* see dc_ws_find_volumes()      */
-    const json_t *pods;          /* of the namespace              */
-    const json_t *volumes;       /* PersistentVolumes by claim    */
-    const json_t *classes;       /* VolumeSnapshotClasses         */
-    const json_t *instance;      /* of a virtual machine that runs */
-    const json_t *group_classes; /* VolumeGroupSnapshotClasses; NULL: nor is the kind */
-    const json_t *revisions;     /* of a virtual machine: ControllerRevisions by name */
+    const json_t *workload; /* NULL if the source is only PVCs. */
+    const json_t *claims;   /* The PVCs passed to dc_ws_find_volumes(). */
+    const json_t *pods;     /* All pods in the namespace. */
+    const json_t *volumes;  /* PVs, keyed by PVC name. */
+    const json_t *classes;  /* VolumeSnapshotClasses. */
+    const json_t *instance; /* The VirtualMachineInstance of a running VM. */
+    /* VolumeGroupSnapshotClasses, or NULL if that kind is not installed. */
+    const json_t *group_classes;
+    const json_t *revisions; /* A VM's ControllerRevisions, keyed by name. */
 };
 
-/* On the claims until they are taken, and followed by the UID of the WorkloadSnapshot: others may take the same ones. */
+/*
+ * The prefix of the temporary label by which a VolumeGroupSnapshot selects PVCs. The
+ * WorkloadSnapshot's UID follows, so that several snapshots can select the same PVC.
+ */
 #define DC_WS_LABEL_GROUP DC_PROTECTION_GROUP "/group-"
 
 #define DC_WS_TEXT_SIZE 640
 
 struct dc_ws_refusal {
-    const char *reason; /* static; NULL: it is not refused */
+    const char *reason; /* A static string, or NULL if nothing was refused. */
     char message[DC_WS_TEXT_SIZE];
 };
 
 /*
- * The first status of a snapshot, without conditions. found: of the same workload. now: RFC 3339. NULL: refused, or, if
- * *refusal says nothing, out of memory.
+ * Builds a snapshot's initial status, without conditions. `found` lists the volumes of
+ * f->workload, and `now` is an RFC 3339 time. Returns NULL if the snapshot is refused
+ * (refusal->reason is set) or if out of memory.
  */
 json_t *dc_ws_begin(const json_t *snapshot, const struct dc_ws_volumes *found,
                     const struct dc_ws_findings *f, const char *now,
                     struct dc_ws_refusal *refusal);
 
-/* "workloadsnapshot-UID-CLAIM": the VolumeSnapshot of a claim. */
+/* A PVC's VolumeSnapshot is named "workloadsnapshot-UID-PVC". */
 #define DC_WS_NAME_SIZE 160
 const char *dc_ws_volume_snapshot_name(const json_t *snapshot, const char *claim,
                                        char ret[DC_WS_NAME_SIZE]);
 
-/* status.volumeGroupSnapshot: whether there will be one for these status.volumes, or why not. NULL: out of memory. */
+/*
+ * Builds status.volumeGroupSnapshot, which says whether these volumes get a group snapshot, or
+ * why not. Returns NULL if out of memory.
+ */
 json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
                            const struct dc_ws_findings *f);
 
-/* --- Hooks of pods: find_hooks.c --- */
+/* --- find_hooks.c: pod hooks --- */
 
 /*
- * Pods name commands in the annotations that Velero reads (velero.io/docs, Backup Hooks): WHEN.hook.backup.velero.io/command,
- * container, on-error and timeout.
+ * Lists the hooks of running pods that use any of `volumes` (status.volumes). `when` is "pre"
+ * or "post". Returns an array of {"podName", "containerName", "command", "onError",
+ * "timeoutSeconds"}, or NULL if out of memory.
  *
- * Of running pods that use any of these volumes (status.volumes), for when: "pre" or "post". An array of {"podName",
- * "containerName", "command", "onError", "timeoutSeconds"}, as in the status. NULL: out of memory.
+ * Pods declare hooks with Velero's annotations: WHEN.hook.backup.velero.io/command, container,
+ * on-error and timeout. See "Backup Hooks" at velero.io/docs.
  */
 json_t *dc_ws_find_hooks(const json_t *pods, const json_t *volumes, const char *when);
 
-/* Whether two statuses have a hook for the same pod or virtual machine: the later one of one would end the earlier. */
+/*
+ * Returns true if two snapshot statuses have hooks for the same pod or VM, so that one
+ * snapshot's thaw would end the other's freeze.
+ */
 bool dc_ws_share_hooks(const json_t *status, const json_t *other);
 
-/* "30s", "1m30s", "500ms", as Go writes times; in seconds, rounded up. 0: none of these. */
+/*
+ * Parses a Go duration such as "1m30s" or "500ms" into seconds, rounding up. Returns 0 if it is
+ * invalid.
+ */
 int64_t dc_ws_hook_seconds(const char *text);
 
-/* --- Freezing a virtual machine: find_hooks.c --- */
+/* --- find_hooks.c: freezing a VM --- */
 
 /*
- * Add to status how it is done: a hook {"virtualMachineName", "timeoutSeconds"} before and after, or why there is none.
- * instance: the VirtualMachineInstance; NULL: the machine is off. False: out of memory.
+ * Adds a VM's freeze and thaw hooks to the status, or an indication of why it cannot be frozen.
+ * `instance` is the VirtualMachineInstance, or NULL if the VM is stopped. Returns false if out
+ * of memory.
  */
 bool dc_ws_add_machine(json_t *status, const json_t *machine, const json_t *instance,
                        int64_t timeout_s);

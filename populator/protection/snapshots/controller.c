@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/controller.c - the table of the controller of WorkloadSnapshots, and its metrics. */
+/* snapshots/controller.c - the definition and metrics of the WorkloadSnapshot controller. */
 #include "snapshots/controller.h"
 
 #include "base/num.h"
@@ -15,7 +15,7 @@ static const struct dc_metric finished = {
     .labels = {"result"},
 };
 
-/* Schedules of one cluster, beyond which they share a series. */
+/* Schedules beyond this number share one metric series. */
 #define SERIES_MAX 10000
 
 static const struct dc_metric gauges[DC_WS_GAUGES] = {
@@ -46,7 +46,10 @@ static void key_schedule(const json_t *snapshot, struct dc_keys *ret)
 
 static const struct dc_index schedules = {DC_KUBE_WORKLOADSNAPSHOT, key_schedule};
 
-/* From the status, so that a controller on standby says the same. One that has none is overdue. */
+/*
+ * Computes the gauges from each schedule's status, so that a standby controller reports the
+ * same values. A schedule without a status appears overdue.
+ */
 static void measure_schedules(void *context)
 {
     const struct dc_ws_context *c = context;
@@ -69,7 +72,7 @@ static void measure_schedules(void *context)
     dc_view_close(&v);
 }
 
-/* --- The table --- */
+/* --- Controller definition --- */
 
 static void on_hooks(void *arg, const char *uid)
 {
@@ -92,7 +95,7 @@ static int open_context(void *context, struct dc_work *work, const void *setting
     if (dc_metrics_add(rt->metrics->all, &finished, &c->finished, err) != 0 ||
         dc_metrics_add_all(rt->metrics->all, gauges, DC_WS_GAUGES, c->gauges, err) != 0)
         return -1;
-    (void)dc_series_of(c->finished, "succeeded"); /* there as 0 */
+    (void)dc_series_of(c->finished, "succeeded"); /* Export both series with the value 0. */
     (void)dc_series_of(c->finished, "failed");
     return 0;
 }
@@ -104,7 +107,10 @@ static void close_context(void *context)
     dc_ws_runner_done(&c->runner);
 }
 
-/* Of a restore or an export, retention only needs to know whether it has ended. */
+/*
+ * Retention only needs to know whether a restore or export has ended, so other changes are
+ * ignored.
+ */
 static bool has_other_phase(const json_t *old, const json_t *now)
 {
     return !dc_json_text_is(old, "status.phase", dc_json_text_or_empty(now, "status.phase"));

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/controller.h - the controller of WorkloadSnapshots: one reconciler for those that are taken once, and one for those
- * with a schedule, which create others.
+ * snapshots/controller.h - the WorkloadSnapshot controller. One reconciler takes single
+ * snapshots; the other runs schedules, which create them.
  *
- * The status is all that is known of either: a new controller goes on from there.
+ * All persistent state is in the status, so a restarted controller resumes from there.
  */
 #pragma once
 #include "runtime/frame/controller.h"
@@ -13,7 +13,7 @@
 
 extern const struct dc_controller dc_snapshots_controller;
 
-/* --- Between the files of this folder --- */
+/* --- Internal to this directory --- */
 
 enum { DC_WS_LAST_SUCCESS, DC_WS_DEADLINE, DC_WS_SUSPENDED, DC_WS_GAUGES };
 
@@ -23,12 +23,12 @@ struct dc_ws_context {
     struct dc_family *finished, *gauges[DC_WS_GAUGES];
 };
 
-/* Followed by a snapshot that waits for the hooks of another one. */
+/* A snapshot subscribes to this topic while it waits for another snapshot's hooks. */
 #define DC_WS_TOPIC_HOOKS "hooks"
 
 extern const struct dc_reconciler dc_ws_snapshot_reconciler, dc_ws_schedule_reconciler;
 
-/* The requests of a snapshot whose answers matter: view->step. */
+/* Values of view->step, which identify the requests that the responses belong to. */
 enum dc_ws_requests {
     DC_WS_READING_SOURCE = 1,
     DC_WS_READING_VOLUMES,
@@ -38,24 +38,29 @@ enum dc_ws_requests {
     DC_WS_UNLABELLING,
 };
 
-/* Ask for the source of a new snapshot. */
+/* Adds the requests that read a new snapshot's source. */
 void dc_ws_read_source(const json_t *snapshot, struct dc_outcome *out);
 /*
- * Go on with the answers: out gets further reads, or the first status without its condition, or *refusal a reason. *kept holds
- * answers between two calls. False: the view has no answers, or a read has failed, and out is unchanged.
+ * Handles the responses to dc_ws_read_source(). It adds further reads to `out`, sets the
+ * initial status (without conditions), or fills *refusal. *kept stores responses between calls.
+ * Returns false, leaving `out` unchanged, if there are no responses or a read failed.
  */
 bool dc_ws_continue_reading(const struct dc_view *v, const json_t *snapshot, json_t **kept,
                             struct dc_ws_refusal *refusal, struct dc_outcome *out);
 
-/* Whether ttlSeconds has to spare this snapshot for now: see dc_ws_must_stay(). True when out of memory. */
+/*
+ * Returns true if the snapshot must be kept although its TTL has expired, or if out of memory.
+ */
 bool dc_ws_is_spared(struct dc_view *v, const json_t *snapshot);
 
-/* Pure, and here for their tests. */
+/* The following pure functions are exported for unit tests. */
 
 /*
- * Whether a VolumeSnapshot or VolumeGroupSnapshot that has the expected name holds this one of status.volumes. One that was
- * deleted and created again has later data. One that names its content instead of a claim is what a backup brings back.
+ * Returns true if `object`, a VolumeSnapshot or VolumeGroupSnapshot with the expected name,
+ * really is the snapshot of this entry of status.volumes. A deleted and recreated object is
+ * not, because it has newer data. A pre-provisioned one is accepted, because backup tools
+ * restore snapshots that way.
  */
 bool dc_ws_is_own(const json_t *snapshot, const json_t *volume, const json_t *object);
-/* What a schedule creates. NULL: out of memory. */
+/* Builds a WorkloadSnapshot for one run of a schedule. Returns NULL if out of memory. */
 json_t *dc_ws_scheduled_make(const json_t *schedule, const char *name);

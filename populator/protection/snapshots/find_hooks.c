@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/find_hooks.c - how a workload settles before its volumes are taken: commands in its pods, or the guest agent of its machine.
+ * snapshots/find_hooks.c - finds how to quiesce a workload for a snapshot: with commands in its
+ * pods, or through a VM's guest agent.
  *
- * Conditions of a machine: kubevirt.io/api v1.6, core/v1/types.go.
+ * The VM conditions are from kubevirt.io/api v1.6, core/v1/types.go.
  */
 #include "snapshots/begin.h"
 
@@ -49,7 +50,7 @@ static const char *find_note(const json_t *pod, const char *when, const char *wh
     return dc_json_annotation(pod, key);
 }
 
-/* A JSON array, or else one word. */
+/* Parses a JSON array of strings. Any other text is treated as a command without arguments. */
 static json_t *parse_command(const char *text)
 {
     dc_autojson json_t *command = NULL;

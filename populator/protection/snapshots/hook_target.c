@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/hook_target.c - when the hooks of one pod or virtual machine run, so that a thaw is the last thing it sees. */
+/*
+ * snapshots/hook_target.c - schedules the hooks of one pod or VM, so that it always ends up
+ * thawed.
+ */
 #include "snapshots/hook_target.h"
 
 #include "base/num.h"
@@ -7,7 +10,7 @@
 #define SECOND_MS INT64_C(1000)
 #define MINUTE_MS (60 * SECOND_MS)
 
-/* A pre hook whose end cannot be seen is expected to outlast its time-out by no more than this. */
+/* A pre hook that we lost track of is assumed to end within this time after its timeout. */
 #define DOUBT_MS        (2 * MINUTE_MS)
 #define DOUBT_REPEAT_MS (10 * SECOND_MS)
 #define PAUSE_MS        SECOND_MS
@@ -15,8 +18,9 @@
 #define STUCK_MS        (3 * SECOND_MS)
 
 /*
- * For how long a post hook that fails is repeated. Not for ever: `fsfreeze --unfreeze` also fails where nothing is frozen,
- * which is likely if the pre hook has failed or never run. A node may be away for hours.
+ * How long a failing post hook is retried. There must be a limit, because `fsfreeze --unfreeze`
+ * also fails if nothing is frozen, which is likely if the pre hook failed or never ran. An
+ * unreachable node may take hours to return.
  */
 #define PATIENCE_UNFROZEN_MS MINUTE_MS
 #define PATIENCE_FROZEN_MS   (10 * MINUTE_MS)
@@ -125,7 +129,10 @@ void dc_ws_target_end_post(struct dc_ws_target *t, enum dc_ws_ran result, int64_
         t->needs_thaw = t->is_stuck = false;
         t->failures = 0;
     }
-    /* A repeat may well fail: mostly nothing is frozen. */
+    /*
+     * A precautionary repeat of the post hook is allowed to fail, because usually nothing is
+     * frozen.
+     */
     if (t->needs_thaw || result == DC_WS_RAN_LOST)
         retry_post(t, result, now_ms);
     else

@@ -1,68 +1,85 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/hook_target.h - when the hooks of one pod or virtual machine run, so that a thaw is the last thing it sees. Pure.
+ * snapshots/hook_target.h - a pure state machine that schedules the hooks of one pod or VM, so
+ * that it always ends up thawed.
  *
- *     freeze is wanted -> pre hook -> thaw is wanted -> post hook, until it works or the time for that is over
+ * A freeze runs the pre hook. A thaw runs the post hook, with retries until it succeeds or
+ * times out.
  *
- * Kubernetes cannot end a command. A pre hook that is still running may freeze the pod after the thaw, so the post hook is
- * repeated meanwhile, and once more after its end. Where that end cannot be seen, because the connection or the controller
- * was lost, the repeats go on for a while after the time-out of the pre hook. Times are milliseconds.
+ * Kubernetes cannot kill an exec command, so a slow pre hook may freeze the pod after the thaw.
+ * The post hook is therefore repeated while the pre hook runs, and once more after it ends. If
+ * the connection or the controller was lost, the end cannot be observed, and the repeats
+ * continue for a while after the pre hook's timeout. Times are in milliseconds.
  */
 #pragma once
 #include <stdbool.h>
 #include <stdint.h>
 
-/* From DC_WS_RAN_DENIED on: failures. */
+/* The result of a hook. DC_WS_RAN_DENIED and all later values are failures. */
 enum dc_ws_ran {
-    DC_WS_RAN_NOT, /* by this process */
+    DC_WS_RAN_NOT, /* This process has not started the hook. */
     DC_WS_RUNNING,
-    DC_WS_RAN,        /* ... and all went well     */
-    DC_WS_RAN_DENIED, /* there is no right to do so */
-    DC_WS_RAN_FAILED, /* a command said so         */
-    DC_WS_RAN_LOST,   /* no answer, or none in time: a node may be away */
+    DC_WS_RAN,        /* The hook succeeded. */
+    DC_WS_RAN_DENIED, /* The controller lacks permission to run the hook. */
+    DC_WS_RAN_FAILED, /* The command failed. */
+    DC_WS_RAN_LOST,   /* No response came in time; the node may be down. */
 };
 
 enum dc_ws_wanted { DC_WS_WANT_NOTHING, DC_WS_WANT_FROZEN, DC_WS_WANT_THAWED };
 
-/* Zeros, but for the first part. */
+/* Set the first group of fields, and zero the rest. */
 struct dc_ws_target {
     bool has_pre, has_post;
-    bool post_may_fail; /* onError: Continue */
+    bool post_may_fail; /* The post hook has onError: Continue. */
     int64_t pre_timeout_ms;
-    int64_t limit_ms; /* how long it may be frozen */
+    int64_t limit_ms; /* The longest time that the target may stay frozen. */
 
     enum dc_ws_wanted wanted;
-    enum dc_ws_ran pre;      /* DC_WS_RAN_LOST from its time-out on, even if it still runs */
-    bool pre_runs;           /* its end will be seen                                       */
-    int64_t pre_deadline_ms; /* of the latest pre hook                                     */
-    int64_t doubt_until_ms;  /* one whose end will not be seen may run until then          */
+    /* Becomes DC_WS_RAN_LOST at the timeout, even if the hook is still running. */
+    enum dc_ws_ran pre;
+    bool pre_runs; /* The pre hook is running, and we will be notified when it ends. */
+    int64_t pre_deadline_ms; /* When the latest pre hook times out. */
+    /* A pre hook that we lost track of may be running until this time. */
+    int64_t doubt_until_ms;
 
-    bool needs_thaw; /* no post hook has worked since it could last have been frozen */
+    /* No post hook has succeeded since the target could last have been frozen. */
+    bool needs_thaw;
     bool post_runs;
-    bool post_counts; /* no pre hook has ended since the running one began            */
+    /* No pre hook has ended since the running post hook began, so its result is valid. */
+    bool post_counts;
     int64_t post_began_ms, post_due_ms;
-    unsigned failures; /* of post hooks, in a row */
+    unsigned failures; /* Consecutive failures of the post hook. */
     int64_t failing_since_ms;
-    bool is_stuck; /* they have failed for so long that the snapshot does not wait for them */
+    /* The post hook has failed for so long that the snapshot stops waiting for it. */
+    bool is_stuck;
 };
 
 enum dc_ws_step { DC_WS_STEP_NONE, DC_WS_STEP_PRE, DC_WS_STEP_POST };
 
-/* With DC_WS_WANT_NOTHING it is ready for another freeze; what may still run is remembered. */
+/*
+ * Sets the desired state. DC_WS_WANT_NOTHING prepares for another freeze, but keeps track of
+ * hooks that may still be running.
+ */
 void dc_ws_target_want(struct dc_ws_target *t, enum dc_ws_wanted wanted);
-/* A pre hook with this deadline may be running, and its end will not be seen. */
+/*
+ * Records that a pre hook with this deadline may be running, and that its end cannot be
+ * observed.
+ */
 void dc_ws_target_doubt(struct dc_ws_target *t, int64_t pre_deadline_ms, int64_t now_ms);
 
 /*
- * The hook to start now, which counts as started. paused: another snapshot holds the target, so no post hook may run.
- * *wake_ms is lowered to when to ask again.
+ * Returns the hook to start, and records it as started. `paused` delays the post hook because
+ * another snapshot has frozen the target. Lowers *wake_ms to the time of the next call.
  */
 enum dc_ws_step dc_ws_target_step(struct dc_ws_target *t, int64_t now_ms, bool paused,
                                   int64_t *wake_ms);
 void dc_ws_target_end_pre(struct dc_ws_target *t, enum dc_ws_ran result);
 void dc_ws_target_end_post(struct dc_ws_target *t, enum dc_ws_ran result, int64_t now_ms);
 
-/* A pre hook may have run since the last post hook began, or may yet. */
+/*
+ * Returns true if a pre hook may still freeze the target, or may have since the last post hook
+ * began.
+ */
 bool dc_ws_target_may_freeze(const struct dc_ws_target *t);
-/* A post hook runs, or will. */
+/* Returns true if a post hook is running or still has to run. */
 bool dc_ws_target_is_pending(const struct dc_ws_target *t);

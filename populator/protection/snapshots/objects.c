@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/objects.c - VolumeSnapshots, the VolumeGroupSnapshot, and the status of a WorkloadSnapshot.
+ * snapshots/objects.c - VolumeSnapshots, the VolumeGroupSnapshot, and the status of a
+ * WorkloadSnapshot.
  *
  * Field names: deploy/crds/workloadsnapshots.yaml.
  */
@@ -49,7 +50,10 @@ static void copy_member(json_t *to, const char *key, const json_t *from, const c
         (void)json_object_set(to, key, value);
 }
 
-/* What a VolumeSnapshot says stays when it is gone, but that it can be read. */
+/*
+ * Copies a VolumeSnapshot's state into an entry of status.volumes. The creation time and size
+ * are kept if the VolumeSnapshot disappears.
+ */
 static void update_volume(json_t *volume, const json_t *snapshot)
 {
     bool ready = !dc_json_is_deleting(snapshot) && dc_json_bool(snapshot, "status.readyToUse");
@@ -57,12 +61,12 @@ static void update_volume(json_t *volume, const json_t *snapshot)
     (void)dc_json_put(volume, "readyToUse", json_boolean(ready));
     copy_member(volume, "creationTime", snapshot, "status.creationTime");
     copy_member(volume, "restoreSize", snapshot, "status.restoreSize");
-    (void)json_object_del(volume, "error"); /* may be absent */
+    (void)json_object_del(volume, "error"); /* May be absent. */
     if (!ready)
         copy_member(volume, "error", snapshot, "status.error.message");
 }
 
-/* When the last of them was cut. */
+/* Returns the latest creationTime of the volume snapshots. */
 static const char *find_last_cut(const json_t *volumes)
 {
     const char *last = "", *time;
@@ -93,7 +97,7 @@ json_t *dc_ws_status_make(const json_t *snapshot, const json_t *const *volumes,
     return dc_steal(status);
 }
 
-/* Its name stays: it is deleted by that. */
+/* Keeps the name, which is needed to delete the failed VolumeGroupSnapshot. */
 static json_t *make_group_failed(const json_t *group, const struct dc_ws_plan *plan)
 {
     return json_pack("{sb sO* ss ss}", "used", false, "name", json_object_get(group, "name"),
@@ -122,7 +126,7 @@ bool dc_ws_status_mark(json_t *status, const struct dc_ws_plan *plan, int64_t no
     (void)dc_clock_parse(dc_json_text_or_empty(status, "frozenSince"), &since_ms);
     (void)json_object_del(status, "frozenSince");
     if (plan->mark == DC_WS_MARK_WITHOUT) {
-        (void)json_object_del(status, "preHooks"); /* may be absent */
+        (void)json_object_del(status, "preHooks"); /* May be absent. */
         (void)json_object_del(status, "postHooks");
     }
     return plan->mark != DC_WS_MARK_THAWED ||
@@ -130,7 +134,7 @@ bool dc_ws_status_mark(json_t *status, const struct dc_ws_plan *plan, int64_t no
                        json_real((double)DC_MAX(now_ms - since_ms, 0) / 1000));
 }
 
-/* --- The group --- */
+/* --- The VolumeGroupSnapshot --- */
 
 const char *dc_ws_group_label(const json_t *snapshot, char ret[DC_WS_GROUP_LABEL_SIZE])
 {
@@ -161,7 +165,10 @@ json_t *dc_ws_group_label_patch(const json_t *snapshot, bool add)
                      add ? json_string("true") : json_null());
 }
 
-/* Anybody can add the owner to an older VolumeSnapshot of the claim, but that one has a class. */
+/*
+ * The owner reference alone could be forged on an older VolumeSnapshot. Unlike a group member,
+ * such a snapshot has a class.
+ */
 static bool is_member(const json_t *snapshot, const json_t *group)
 {
     return !dc_json_str(snapshot, "spec.volumeSnapshotClassName") &&

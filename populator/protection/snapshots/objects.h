@@ -1,51 +1,73 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/objects.h - VolumeSnapshots, the VolumeGroupSnapshot, and the status of a WorkloadSnapshot. Pure functions. */
+/*
+ * snapshots/objects.h - pure functions that build VolumeSnapshots, the VolumeGroupSnapshot and
+ * a WorkloadSnapshot's status.
+ */
 #pragma once
 #include "base/text/json.h"
 #include "runtime/names.h"
 #include "snapshots/begin.h"
 #include "snapshots/plan.h"
 
-/* Labels of a VolumeSnapshot: whose it is. A name that is too long for a label is cut, and gets a hash. */
+/*
+ * Labels that identify a VolumeSnapshot's WorkloadSnapshot. A name too long for a label is
+ * truncated and gets a hash.
+ */
 #define DC_WS_LABEL_NAME DC_PROTECTION_GROUP "/snapshot"
 #define DC_WS_LABEL_UID  DC_PROTECTION_GROUP "/snapshot-uid"
 
-/* On a WorkloadSnapshot while hooks hold its pods, or its claims have a label: see plan.c. */
+/*
+ * Keeps a WorkloadSnapshot until its pods are thawed and the group label is removed from its
+ * PVCs.
+ */
 #define DC_WS_FINALIZER DC_PROTECTION_GROUP "/thaw"
 
-/* Of an object that is deleted with the WorkloadSnapshot. NULL: out of memory. */
+/*
+ * Builds the metadata of an object owned by the WorkloadSnapshot. Returns NULL if out of
+ * memory.
+ */
 json_t *dc_ws_owned_metadata(const json_t *snapshot, const char *name);
-/* volume: one of status.volumes. NULL: out of memory. */
+/* Builds the VolumeSnapshot for an entry of status.volumes. Returns NULL if out of memory. */
 json_t *dc_ws_volume_snapshot_make(const json_t *snapshot, const json_t *volume);
 
 /*
- * The status that goes with a plan, but for its condition. volumes: the VolumeSnapshots in the order of status.volumes; NULL: not there; or for each
- * the VolumeGroupSnapshot, which has the same fields.
+ * Builds the status for a plan, except for the condition. `volumes` has the VolumeSnapshot (or
+ * NULL) for each entry of status.volumes. For a group, each element is the VolumeGroupSnapshot,
+ * which has the same fields.
  */
 json_t *dc_ws_status_make(const json_t *snapshot, const json_t *const *volumes,
                           const struct dc_ws_plan *plan);
-/* Write down what a plan says of the group and of the freeze. False: out of memory. */
+/*
+ * Records the plan's indication, group fallback and freeze state in the status. Returns false
+ * if out of memory.
+ */
 bool dc_ws_status_mark(json_t *status, const struct dc_ws_plan *plan, int64_t now_ms);
 
 /* --- The VolumeGroupSnapshot --- */
 
 /*
- * All its volumes are of the same moment. It takes the claims that have a label, and makes a VolumeSnapshot of each with a
- * name of its own (external-snapshotter, pkg/common-controller/groupsnapshot_controller_helper.go).
+ * A VolumeGroupSnapshot captures all its volumes at the same instant. It selects PVCs by label,
+ * and creates a VolumeSnapshot with a generated name for each. See external-snapshotter,
+ * pkg/common-controller/groupsnapshot_controller_helper.go.
  */
 
 #define DC_WS_GROUP_LABEL_SIZE (sizeof DC_WS_LABEL_GROUP + DC_UID_SIZE)
 const char *dc_ws_group_label(const json_t *snapshot, char ret[DC_WS_GROUP_LABEL_SIZE]);
 
-/* The object. NULL: out of memory. */
+/* Builds the VolumeGroupSnapshot. Returns NULL if out of memory. */
 json_t *dc_ws_group_make(const json_t *snapshot);
-/* A merge patch that puts the label on a claim, or takes it off. NULL: out of memory. */
+/*
+ * Builds a merge patch that adds or removes a PVC's group label. Returns NULL if out of memory.
+ */
 json_t *dc_ws_group_label_patch(const json_t *snapshot, bool add);
 
 /*
- * Write into status.volumes what the VolumeSnapshots of the group are called that can be read. all: those that name it as
- * their owner.
+ * Records the names of the group's ready VolumeSnapshots in `volumes` (status.volumes). `all`
+ * lists the VolumeSnapshots that the group owns.
  */
 void dc_ws_group_find_members(json_t *volumes, const json_t *group, const json_t *all);
-/* Whether that has been done for all: a VolumeSnapshot of a group has no class. */
+/*
+ * Returns true if dc_ws_group_find_members() has found every member. It removes the snapshot
+ * class from each entry that it finds.
+ */
 bool dc_ws_group_is_named(const json_t *volumes);

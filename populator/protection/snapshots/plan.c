@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/plan.c - the next step of a WorkloadSnapshot: first as if it had only VolumeSnapshots, then amended for hooks and for a group. */
+/*
+ * snapshots/plan.c - decides a WorkloadSnapshot's next step. It plans for plain VolumeSnapshots
+ * first, and then adjusts for hooks and group snapshots.
+ */
 #include "snapshots/plan.h"
 
 #include <stdarg.h>
@@ -39,11 +42,11 @@ __attribute__((format(printf, 3, 4))) static void say(struct dc_ws_plan *p, cons
     va_end(args);
 }
 
-/* What all of them come to. */
+/* A summary of all VolumeSnapshots. */
 struct sum {
     size_t cut, ready, missing, present;
-    const char *lost;  /* was cut, and is gone */
-    const char *error; /* of one that has none  */
+    const char *lost;  /* A VolumeSnapshot that was taken and then deleted, or "". */
+    const char *error; /* The error of an unready VolumeSnapshot or of the last request. */
 };
 
 static struct sum sum_up(const struct dc_ws_observed *o)
@@ -126,7 +129,7 @@ static void plan_progress(const struct dc_ws_observed *o, const struct sum *s,
     }
 }
 
-/* Somebody may delete a VolumeSnapshot, or a backup bring it back. */
+/* Readiness can still change: a VolumeSnapshot may be deleted, or restored by a backup tool. */
 static void plan_succeeded(const struct dc_ws_observed *o, const struct sum *s,
                            struct dc_ws_plan *p)
 {
@@ -142,21 +145,24 @@ static void plan_succeeded(const struct dc_ws_observed *o, const struct sum *s,
 }
 
 /*
- * --- Hooks around the moment in which volumes are taken ---
+ * --- Freeze and thaw hooks ---
  *
- *     finalizer -> the status says since when it is frozen -> pre hooks -> all volumes are taken -> post hooks
- *         -> the status says for how long -> no finalizer
+ * The order is: add the finalizer, record frozenSince, run the pre hooks, take the volume
+ * snapshots, run the post hooks, record frozenSeconds, and remove the finalizer.
  *
- * What is frozen is in the status before any hook runs, and the finalizer keeps the object until it is thawed: when a
- * controller dies, the next one thaws. Hooks that may have run in part are followed by the post hooks, and all begins again.
- * A thaw that fails, or a pre hook that does not end, does not hold up the snapshot: its pod moves to status.pendingThaws,
- * and the finalizer stays for that.
+ * Because of the status and the finalizer, a restarted controller can always thaw the workload.
+ * If the pre hooks were interrupted, it runs the post hooks and starts over. A failing thaw or
+ * a hanging pre hook does not block the snapshot: the pod is listed in status.pendingThaws, and
+ * the finalizer stays until that list is empty.
  */
 
-/* At the same time, of one namespace: storage takes so many volumes a second, and each workload is frozen for as long. */
+/*
+ * The most snapshots per namespace that freeze workloads at once. Storage takes snapshots at a
+ * limited rate, so more would keep each workload frozen for longer.
+ */
 #define HOLDERS_MAX 4
 
-/* The post hooks have worked, or fail and are not waited for. */
+/* Returns true if the post hooks succeeded, or have failed for too long to wait for. */
 static bool is_thawed(const struct dc_ws_freeze *f)
 {
     return f->ran.post >= DC_WS_RAN;
@@ -187,7 +193,10 @@ __attribute__((format(printf, 3, 4))) static void indicate(struct dc_ws_plan *p,
     va_end(args);
 }
 
-/* What one thaws would not be frozen for another one. For the others half of the time is left. */
+/*
+ * Waits for a snapshot of the same workload, whose thaw would end our freeze. Waits for
+ * snapshots of other workloads only during the first half of the deadline.
+ */
 static bool waits_for_others(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
     const struct dc_ws_freeze *f = &o->freeze;
@@ -205,7 +214,7 @@ static bool waits_for_others(const struct dc_ws_observed *o, struct dc_ws_plan *
     return true;
 }
 
-/* Nothing is frozen yet. */
+/* Prepares the freeze: adds the finalizer, and then records frozenSince. */
 static void plan_start(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
     const struct dc_ws_freeze *f = &o->freeze;
@@ -234,8 +243,8 @@ static void fail_hook(const struct dc_ws_freeze *f, struct dc_ws_plan *p)
 }
 
 /*
- * Were some volumes taken after the thaw? An earlier controller may have thawed at the limit, and KubeVirt does so by
- * itself.
+ * Returns true if a volume snapshot may have been taken after the thaw. KubeVirt or a previous
+ * controller process may have thawed at the time limit.
  */
 static bool is_taken_thawed(const struct dc_ws_freeze *f)
 {
@@ -273,7 +282,7 @@ static void plan_end(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     }
 }
 
-/* Whatever the volumes say, the snapshot is not over yet. */
+/* Keeps the snapshot in progress for its hooks, regardless of the state of the volumes. */
 static void wait_for_hooks(enum dc_ws_action action, const char *text, struct dc_ws_plan *p)
 {
     p->action = action;
@@ -297,7 +306,10 @@ static void indicate_failed_thaw(const struct dc_ws_freeze *f, struct dc_ws_plan
         f->ran.post_text);
 }
 
-/* No volume is taken before the pre hooks have ended, even after the thaw: they may write what the snapshot is for. */
+/*
+ * Even after a thaw, volume snapshots wait for the pre hooks to end, because a hook may be
+ * writing data that the snapshot needs.
+ */
 static void plan_thaw(const struct dc_ws_observed *o, bool over, bool unknown,
                       struct dc_ws_plan *p)
 {
@@ -318,7 +330,7 @@ static void plan_thaw(const struct dc_ws_observed *o, bool over, bool unknown,
     }
 }
 
-/* Change a plan for a snapshot in progress, which is made as if there were no hooks. */
+/* Adjusts the plan of a snapshot in progress to account for its hooks. */
 static void plan_freeze(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
     const struct dc_ws_freeze *f = &o->freeze;
@@ -344,7 +356,7 @@ static void plan_freeze(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     }
 }
 
-/* In any phase: say that a thaw fails, unless the plan has something else to say first. */
+/* Reports a failing thaw in any phase, unless the plan already has another indication. */
 static void plan_failed_thaw(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
     if (o->freeze.thawed && !p->indication && has_untold_failure(&o->freeze))
@@ -352,25 +364,32 @@ static void plan_failed_thaw(const struct dc_ws_observed *o, struct dc_ws_plan *
 }
 
 /*
- * --- A VolumeGroupSnapshot, and when there are VolumeSnapshots instead ---
+ * --- Group snapshots ---
  *
- *     finalizer -> label on the claims -> (hooks) -> VolumeGroupSnapshot -> it is cut -> (hooks) -> no label -> no finalizer
- *         -> it can be read -> the status has the names of its VolumeSnapshots
- *     it is refused, has an error, or takes too long -> the status says so -> delete it -> VolumeSnapshots
+ * The order is: add the finalizer, label the PVCs, freeze, create the VolumeGroupSnapshot, wait
+ * until it is cut, thaw, remove the labels and the finalizer, and record the members' names
+ * once it is ready. The finalizer ensures that a restarted controller removes the labels.
  *
- * The finalizer keeps the object that knows of the labels: when a controller dies, the next one takes them off.
+ * If the group snapshot is rejected, fails or takes too long, that is recorded in the status,
+ * and individual VolumeSnapshots replace it.
  */
 
-/* An error may go away by itself, as when two write the same object. */
+/*
+ * How long to tolerate a group snapshot's error, which may be transient, such as an update
+ * conflict.
+ */
 #define ERROR_S 5
 
-/* The claims may still have the label. */
+/* Returns true if the PVCs may still have the group label. */
 static bool is_group_labelled(const struct dc_ws_group *g)
 {
     return g->tried && !g->cleaned;
 }
 
-/* Half of the time is left for VolumeSnapshots, while the workload is still frozen. */
+/*
+ * Returns how much longer to wait for the group snapshot. It gets half the time limit, so that
+ * the fallback to VolumeSnapshots can finish while the workload is frozen.
+ */
 static int64_t find_time_left(const struct dc_ws_observed *o)
 {
     int64_t limit_s = o->freeze.hooked ? o->freeze.limit_s : o->deadline_s;
@@ -398,7 +417,9 @@ static void fall_back(const struct dc_ws_observed *o, struct dc_ws_plan *p)
                        (long long)o->group.age_s);
 }
 
-/* What comes before the object is created, and before anything is frozen for it. */
+/*
+ * Adds the finalizer and labels the PVCs, before freezing or creating the VolumeGroupSnapshot.
+ */
 static void plan_label(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
     if (o->freeze.held && o->group.labelled)
@@ -430,7 +451,10 @@ static void plan_uncut(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     }
 }
 
-/* One whose claim had lost the label is missing for good. */
+/*
+ * Waits for the group's VolumeSnapshots, up to the deadline. One never appears if its PVC had
+ * lost the label.
+ */
 static void plan_names(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
     p->action = DC_WS_GROUP_NAME;
@@ -444,7 +468,7 @@ static void plan_names(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     (void)snprintf(p->message, sizeof p->message, "%s; create the snapshot again", o->refusal);
 }
 
-/* Change a plan, which is made as if there were a VolumeSnapshot of each volume. */
+/* Adjusts a plan for individual VolumeSnapshots to use a VolumeGroupSnapshot. */
 static void plan_group(const struct dc_ws_observed *o, struct dc_ws_plan *p)
 {
     const struct dc_ws_group *g = &o->group;
@@ -469,7 +493,7 @@ static void plan_group(const struct dc_ws_observed *o, struct dc_ws_plan *p)
         plan_names(o, p);
 }
 
-/* --- All of it --- */
+/* --- Entry points --- */
 
 void dc_ws_plan_next(const struct dc_ws_observed *o, struct dc_ws_plan *ret)
 {
@@ -508,7 +532,8 @@ void dc_ws_plan_deleted(const struct dc_ws_observed *o, struct dc_ws_plan *p)
     else if (f->hooked && has_untold_failure(f))
         indicate_failed_thaw(f, p);
     else if (f->frozen && f->ran.pending)
-        p->mark = DC_WS_MARK_THAWED; /* so that other snapshots do not wait for it */
+        /* Clear frozenSince, so that other snapshots do not wait for this one. */
+        p->mark = DC_WS_MARK_THAWED;
     else if (f->held && !f->ran.pending)
         p->action = is_group_labelled(&o->group) ? DC_WS_GROUP_CLEAN : DC_WS_RELEASE;
 }

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/plan.h - what happens next to a WorkloadSnapshot, and what its status says. A pure function.
+ * snapshots/plan.h - a pure function that decides a WorkloadSnapshot's next action and status.
  *
- *     new -> read the workload, its claims and their drivers -> refused, or the record is in the status
- *         -> create all VolumeSnapshots at once, or one VolumeGroupSnapshot -> each is cut -> each is ready: Succeeded
- *     not read, cut or ready before its deadline, or one is gone -> Failed: delete the others
+ * 1. Read the workload, its PVCs and their PVs. Refuse, or record them in the status.
+ * 2. Create all VolumeSnapshots at once, or one VolumeGroupSnapshot.
+ * 3. Wait until each is cut (its point in time is fixed), and then until each is ready.
+ *
+ * If a deadline passes or a VolumeSnapshot disappears, the snapshot fails and the remaining
+ * VolumeSnapshots are deleted.
  */
 #pragma once
 #include <stdbool.h>
@@ -16,43 +19,49 @@
 
 enum dc_ws_phase { DC_WS_NEW, DC_WS_IN_PROGRESS, DC_WS_SUCCEEDED, DC_WS_FAILED };
 
-/* One VolumeSnapshot; of a group, each is as the VolumeGroupSnapshot. Texts are borrowed; "" where there is none. */
+/*
+ * The state of one VolumeSnapshot, or of the VolumeGroupSnapshot if one is used. Strings are
+ * borrowed, and "" when absent.
+ */
 struct dc_ws_volume {
     const char *name;
     bool exists, deleting;
-    bool was_cut;      /* the status says so       */
-    bool cut;          /* its contents are fixed   */
-    bool ready;        /* ... and can be read      */
-    const char *error; /* also of one that is not there because another has its name */
+    bool was_cut;      /* Our status records a creationTime for this volume. */
+    bool cut;          /* The storage has fixed the snapshot's point in time. */
+    bool ready;        /* The snapshot is ready to use. */
+    const char *error; /* Also set if an unrelated object has the snapshot's name. */
 };
 
-/* One VolumeGroupSnapshot of all volumes, see plan.c. */
+/* The state of the VolumeGroupSnapshot that covers all volumes. */
 struct dc_ws_group {
-    bool used;     /* the status says that it is to be taken, or was   */
-    bool tried;    /* ... or that it was to be                         */
-    bool labelled; /* this process has put the label on the claims     */
-    bool cleaned;  /* ... and has taken it off                         */
+    bool used;     /* The status says that a group snapshot is used. */
+    bool tried;    /* A group snapshot was chosen, even if it later failed. */
+    bool labelled; /* This process has added the group label to the PVCs. */
+    bool cleaned;  /* This process has removed the group label again. */
     bool exists, deleting, ready;
-    bool named; /* the status has the names of its VolumeSnapshots  */
+    bool named; /* The status has the names of all member VolumeSnapshots. */
     int64_t age_s;
-    const char *error; /* "": none         */
-    int64_t error_s;   /* it has been there */
+    const char *error; /* "" if there is no error. */
+    int64_t error_s;   /* How long the error has lasted. */
 };
 
-/* Hooks of pods, see plan.c. */
+/* The state of the freeze and thaw hooks. */
 struct dc_ws_freeze {
-    bool hooked;        /* there are some                            */
-    bool machine;       /* ... by the guest agent of a virtual machine */
-    const char *holder; /* another snapshot that holds the same pods or machine; "": none */
-    unsigned others;    /* snapshots of the namespace that hold anything */
-    bool held;          /* our finalizer is on the snapshot */
-    bool frozen;        /* the status says since when       */
-    bool own;           /* ... and this process wrote that  */
-    bool thawed;        /* the status says for how long     */
+    bool hooked;        /* The snapshot has hooks. */
+    bool machine;       /* The hooks freeze a VM through its guest agent. */
+    const char *holder; /* Another snapshot that is freezing the same pods or VM, or "". */
+    /* The number of other snapshots in the namespace that are freezing a workload. */
+    unsigned others;
+    bool held;   /* The snapshot has our finalizer. */
+    bool frozen; /* status.frozenSince is set. */
+    bool own;    /* This process wrote status.frozenSince. */
+    bool thawed; /* status.frozenSeconds is set. */
     int64_t frozen_s, limit_s;
-    int64_t cut_s; /* how long it was frozen when the last volume was taken; 0: none is */
-    struct dc_ws_ran_all ran;           /* in this process */
-    bool pre_indicated, post_indicated; /* the status has PreHookFailed, PostHookFailed */
+    /* Seconds from the freeze to the latest volume snapshot, or 0 if there is none. */
+    int64_t cut_s;
+    struct dc_ws_ran_all ran; /* The results of the hooks that this process ran. */
+    /* Whether the status already reports PreHookFailed and PostHookFailed. */
+    bool pre_indicated, post_indicated;
 };
 
 struct dc_ws_observed {
@@ -60,60 +69,66 @@ struct dc_ws_observed {
     enum dc_ws_phase phase;
     const struct dc_ws_volume *volumes;
     size_t n_volumes;
-    int64_t age_s, deadline_s; /* since it began                                     */
-    int64_t ready_deadline_s;  /* the same, until all volumes can be read            */
-    const char *refusal;       /* what the API server said to the last request       */
+    /* Seconds since the snapshot began, and the limit for taking all volume snapshots. */
+    int64_t age_s, deadline_s;
+    /* The limit on `age_s` for all volume snapshots to become ready. */
+    int64_t ready_deadline_s;
+    const char *refusal; /* The API server's error for the last request, or "". */
     struct dc_ws_group group;
     struct dc_ws_freeze freeze;
-    const char *reason, *message; /* of the condition Ready so far                     */
+    const char *reason, *message; /* From the current Ready condition. */
 };
 
 enum dc_ws_action {
     DC_WS_REST,
-    DC_WS_BEGIN,  /* read the source */
-    DC_WS_REFUSE, /* it could not be read in time */
-    DC_WS_CREATE, /* all VolumeSnapshots that are missing */
-    DC_WS_DELETE, /* all that are there */
-    DC_WS_HOLD,   /* put our finalizer on the snapshot */
-    DC_WS_FREEZE, /* run the pre hooks  */
-    DC_WS_THAW,   /* run the post hooks */
+    DC_WS_BEGIN,  /* Read the source. */
+    DC_WS_REFUSE, /* Fail, because the source could not be read in time. */
+    DC_WS_CREATE, /* Create the missing VolumeSnapshots. */
+    DC_WS_DELETE, /* Delete the existing VolumeSnapshots. */
+    DC_WS_HOLD,   /* Add our finalizer. */
+    DC_WS_FREEZE, /* Run the pre hooks. */
+    DC_WS_THAW,   /* Run the post hooks. */
     DC_WS_RELEASE,
-    DC_WS_GROUP_LABEL,  /* put the label on the claims */
-    DC_WS_GROUP_CREATE, /* the VolumeGroupSnapshot     */
+    DC_WS_GROUP_LABEL,  /* Add the group label to the PVCs. */
+    DC_WS_GROUP_CREATE, /* Create the VolumeGroupSnapshot. */
     DC_WS_GROUP_DELETE,
-    DC_WS_GROUP_CLEAN, /* take the label off the claims                       */
-    DC_WS_GROUP_NAME,  /* write down what its VolumeSnapshots are called */
+    DC_WS_GROUP_CLEAN, /* Remove the group label from the PVCs. */
+    DC_WS_GROUP_NAME,  /* Record the names of the group's VolumeSnapshots. */
 };
 
-/* What the status has to say of the freeze from now on. */
+/* How to update the freeze state in the status. */
 enum dc_ws_mark {
     DC_WS_MARK_NOTHING,
     DC_WS_MARK_FROZEN,
     DC_WS_MARK_THAWED,
-    DC_WS_MARK_AGAIN,   /* as if it had not begun    */
-    DC_WS_MARK_WITHOUT, /* there will be no hooks    */
+    DC_WS_MARK_AGAIN,   /* Clear frozenSince, so that the freeze starts over. */
+    DC_WS_MARK_WITHOUT, /* Remove the hooks and continue without them. */
 };
 
 struct dc_ws_plan {
     enum dc_ws_action action;
-    int64_t wait_s; /* REST: look again then; 0: something comes */
+    int64_t wait_s; /* When to reconcile again, or 0 to wait for an event. */
     enum dc_ws_phase phase;
     bool cut, ready;
-    const char *reason; /* of the condition Ready */
+    const char *reason; /* The reason for the Ready condition. */
     char message[DC_WS_TEXT_SIZE];
     enum dc_ws_mark mark;
-    const char *group_reason; /* why there will be no group after all; NULL: nothing changes */
+    const char *group_reason; /* Why the group snapshot is abandoned, or NULL. */
     char group_text[DC_WS_TEXT_SIZE];
-    const char *indication; /* to be added; NULL: none */
+    const char *indication; /* An entry to add to status.sourceIndications, or NULL. */
     char indication_text[DC_WS_TEXT_SIZE];
 };
 
-/* *ret borrows from o. */
+/* Decides the next action and status. *ret borrows strings from `o`. */
 void dc_ws_plan_next(const struct dc_ws_observed *o, struct dc_ws_plan *ret);
-/* Of a snapshot that is being deleted. */
+/* Plans the cleanup of a snapshot that is being deleted. */
 void dc_ws_plan_deleted(const struct dc_ws_observed *o, struct dc_ws_plan *p);
-/* An earlier controller has begun the freeze, and nothing shows that its pre hooks have ended. */
+/*
+ * Returns true if a previous controller process began the freeze, and its pre hooks may not
+ * have finished.
+ */
 bool dc_ws_is_freeze_unknown(const struct dc_ws_observed *o);
 
-const char *dc_ws_phase_name(enum dc_ws_phase phase); /* "InProgress"; "" for a new one */
+/* Returns the value for status.phase, such as "InProgress", or "" for a new snapshot. */
+const char *dc_ws_phase_name(enum dc_ws_phase phase);
 enum dc_ws_phase dc_ws_phase_of(const char *name);

@@ -1,22 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/read_source.c - read what a new WorkloadSnapshot is about, and make its first status.
+ * snapshots/read_source.c - reads a new WorkloadSnapshot's source and builds the initial
+ * status.
  *
- *     the workload, the claims and pods of its namespace, classes -> the volumes of its claims, and a machine's revisions
- *
- * Asked of the API server, not of a cache: a snapshot may be created right after its source, and is rare.
+ * The first round reads the workload, PVCs, pods and snapshot classes; the second reads the PVs
+ * and a VM's ControllerRevisions. The caches are bypassed, because snapshots are rare and may
+ * be created right after their source.
  */
 #include "runtime/names.h"
 #include "snapshots/controller.h"
 
 #include <stdio.h>
 
-#define OBJECTS_MAX 2000 /* of a namespace, in one answer */
+#define OBJECTS_MAX 2000 /* The most PVCs or pods that a namespace may contain. */
 
-/* WORKLOAD: unless claims are all there is. INSTANCE: of a virtual machine. */
+/*
+ * The reads of the first round. WORKLOAD is omitted for PVC sources, and INSTANCE is only for
+ * VMs.
+ */
 enum { CLAIMS, PODS, CLASSES, GROUP_CLASSES, WORKLOAD, INSTANCE, READS };
 
-/* --- The workload and what is around it --- */
+/* --- First round: the workload and its namespace --- */
 
 void dc_ws_read_source(const json_t *snapshot, struct dc_outcome *out)
 {
@@ -28,7 +32,7 @@ void dc_ws_read_source(const json_t *snapshot, struct dc_outcome *out)
 
     (void)dc_ws_kind(source, &kind);
     if (!dc_ws_selector_text(json_object_get(source, "selector"), &labels) ||
-        /* Our temporary claims may have the workload's labels, by --copy-label. */
+        /* Exclude our temporary PVCs, which --copy-label may give the workload's labels. */
         (labels.len > 0 && !dc_buf_adds(&labels, ",!" DC_LABEL_TEMPORARY))) {
         (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "selector");
         return;
@@ -58,13 +62,13 @@ void dc_ws_read_source(const json_t *snapshot, struct dc_outcome *out)
         dc_add_request(out, &requests[i], NULL);
 }
 
-/* False: some may be missing in the answer. */
+/* Returns false if the list has further pages. */
 static bool is_whole(const json_t *list)
 {
     return !dc_json_text_or_empty(list, "metadata.continue")[0];
 }
 
-/* Refuses for what people can do something about. */
+/* Sets a refusal for errors that the user can fix. */
 static void check_answers(const struct dc_answer *answers, size_t n, const json_t *snapshot,
                           struct dc_ws_refusal *ret)
 {
@@ -98,7 +102,10 @@ static void check_answers(const struct dc_answer *answers, size_t n, const json_
         }
 }
 
-/* What is not found is no failure: a machine is off, the cluster has no groups, or a volume has gone meanwhile. */
+/*
+ * A 404 is not a failure: the VM may be stopped, group snapshots not installed, or a PV
+ * deleted.
+ */
 static bool has_failed(const struct dc_view *v)
 {
     for (size_t i = 0; i < v->n_answers; i++)
@@ -107,7 +114,10 @@ static bool has_failed(const struct dc_view *v)
     return false;
 }
 
-/* An array with the items or the object of each read; null: there is none. NULL: out of memory. */
+/*
+ * Returns an array with each response's items or object (JSON null if not found), or NULL if
+ * out of memory.
+ */
 static json_t *keep_answers(const struct dc_view *v)
 {
     dc_autojson json_t *kept = json_array();
@@ -129,7 +139,7 @@ static const json_t *get_kept(const json_t *kept, size_t read)
     return json_is_null(value) ? NULL : value;
 }
 
-/* --- Volumes and revisions --- */
+/* --- Second round: PVs and ControllerRevisions --- */
 
 static void read_volumes(const json_t *kept, const json_t *names, struct dc_outcome *out)
 {
@@ -153,7 +163,10 @@ static void read_volumes(const json_t *kept, const json_t *names, struct dc_outc
     out->step = DC_WS_READING_VOLUMES;
 }
 
-/* The answers of read_volumes() that are of this kind, by the text at path. NULL: out of memory. */
+/*
+ * Returns the objects of this kind from read_volumes(), keyed by the string at `path`, or NULL
+ * if out of memory.
+ */
 static json_t *map_answers(const struct dc_view *v, enum dc_kube_kind kind, const char *path)
 {
     dc_autojson json_t *map = json_object();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/run_hooks.c - run hooks in pods and freeze virtual machines, on a timer of their own. */
+/* snapshots/run_hooks.c - runs hooks in pods, and freezes and thaws VMs. */
 #include "snapshots/run_hooks.h"
 
 #include <stdio.h>
@@ -12,20 +12,23 @@
 #include "kube/object.h"
 #include "kube/status.h"
 
-#define WORDS_MAX 64 /* of a command */
+#define WORDS_MAX 64 /* The most arguments in a hook command. */
 #define TEXT_SIZE 400
-/* The connection of a pre hook stays open for so long after its time-out, to see it end. */
+/*
+ * How long a pre hook's connection stays open after its timeout, so that we notice when it
+ * ends.
+ */
 #define OVERTIME_S 3600
-/* What Windows says, which thaws by itself after 10 s. */
+/* The error text from a Windows guest, which thaws by itself after 10 s. */
 #define THAWED_BY_GUEST "fsfreeze is limited"
 
-/* One hook of one target. */
+/* The pre or post hook of one pod or VM. */
 struct run {
     struct target *target;
-    const json_t *hook;        /* NULL: there is none        */
-    struct dc_kube_exec *exec; /* while it runs in a pod     */
-    struct dc_kube_call *call; /* ... or in a machine        */
-    char text[TEXT_SIZE];      /* why it failed; "": it has not */
+    const json_t *hook;        /* NULL if the target has no such hook. */
+    struct dc_kube_exec *exec; /* Set while the hook runs in a pod. */
+    struct dc_kube_call *call; /* Set while a VM's freeze or thaw request is in flight. */
+    char text[TEXT_SIZE];      /* Why the hook failed or is pending, or "". */
 };
 
 struct target {
@@ -39,13 +42,14 @@ struct target {
 struct dc_ws_runs {
     struct dc_ws_runner *runner;
     struct dc_ws_runs *next;
-    json_t *snapshot; /* what names and hooks are borrowed from */
+    json_t *snapshot; /* Owns the names and hooks that `targets` point to. */
     struct dc_loop_timer timer;
-    int64_t offset_ms; /* from the monotonic clock to wall time, which may be set meanwhile */
+    /* Wall time minus monotonic time at creation, so that clock changes have no effect. */
+    int64_t offset_ms;
     char frozen_since[DC_RFC3339_SIZE];
     int64_t thaw_at_ms;
     enum dc_ws_wanted wanted;
-    bool reserved; /* frozenSince is being written, and may be stored */
+    bool reserved; /* frozenSince is being written, and may already be stored. */
     bool expired, abandoned;
     size_t n;
     struct target targets[];
@@ -79,7 +83,10 @@ static void note_text(struct run *run, const char *text)
                    t->is_machine ? "virtual machine" : "pod", t->name, text);
 }
 
-/* text: why it failed. may_go_on: the command may still be running. */
+/*
+ * Records a hook's result. `text` is its error, and `may_go_on` means that the command may
+ * still be running.
+ */
 static void end_run(struct run *run, enum dc_ws_ran result, const char *text, bool may_go_on)
 {
     struct target *t = run->target;
@@ -99,7 +106,7 @@ static void end_run(struct run *run, enum dc_ws_ran result, const char *text, bo
     advance_soon(t->all);
 }
 
-/* --- In a pod --- */
+/* --- Pod hooks --- */
 
 /* A pod that is gone needs no hook. */
 static enum dc_ws_ran judge_exec(int exit_code, const struct dc_err *err)
@@ -145,9 +152,9 @@ static int start_exec(struct run *run, struct dc_err *err)
     return dc_kube_exec_start(t->all->runner->kube, &spec, on_exec, run, &run->exec, err);
 }
 
-/* --- Of a virtual machine --- */
+/* --- VM hooks --- */
 
-/* What virt-api answers: 409 for one that does not run, 500 for what the guest agent says. */
+/* virt-api returns 409 if the VM is not running, and 500 for a guest agent error. */
 static enum dc_ws_ran judge_machine(const struct dc_kube_reply *reply, bool before)
 {
     if (reply->answer == DC_KUBE_DONE)
@@ -158,12 +165,17 @@ static enum dc_ws_ran judge_machine(const struct dc_kube_reply *reply, bool befo
                                                                     : DC_WS_RAN_FAILED;
 }
 
-/* A freeze that comes late starts KubeVirt's timer, so none is in doubt. */
+/*
+ * Handles a freeze or thaw response. A late freeze needs no repeated thaw, because KubeVirt's
+ * own timer ends it.
+ */
 static void on_machine(void *arg, const struct dc_kube_reply *reply)
 {
     struct run *run = arg;
     const bool before = run == &run->target->pre;
-    /* Not our text: KubeVirt passes on what the guest says, and nothing else. */
+    /*
+     * Matching the text is the only option, because KubeVirt just forwards the guest's message.
+     */
     const bool by_guest = !before && strstr(reply->err.msg, THAWED_BY_GUEST);
 
     if (by_guest)
@@ -171,7 +183,7 @@ static void on_machine(void *arg, const struct dc_kube_reply *reply)
     end_run(run, by_guest ? DC_WS_RAN : judge_machine(reply, before), reply->err.msg, false);
 }
 
-/* KubeVirt thaws the machine itself after that time. */
+/* KubeVirt thaws the VM by itself after unfreezeTimeout. */
 static json_t *make_freeze_body(const json_t *hook)
 {
     return json_pack("{so}", "unfreezeTimeout",
@@ -191,7 +203,7 @@ static int start_machine(struct run *run, struct dc_err *err)
     return dc_kube_start(t->all->runner->kube, &request, on_machine, run, &run->call, err);
 }
 
-/* --- All of them --- */
+/* --- Scheduling the hooks --- */
 
 static void start_run(struct run *run)
 {
@@ -210,7 +222,10 @@ static struct target *find_target(struct dc_ws_runs *all, const char *name)
     return NULL;
 }
 
-/* By a later snapshot, which will thaw it in its turn. */
+/*
+ * Returns true if another snapshot has frozen or reserved the target. That snapshot will thaw
+ * it.
+ */
 static bool is_held_by_other(const struct target *t)
 {
     for (struct dc_ws_runs *o = t->all->runner->first; o; o = o->next) {
@@ -419,9 +434,9 @@ void dc_ws_runner_done(struct dc_ws_runner *runner)
         free_runs(runner->first);
 }
 
-/* --- How they stand --- */
+/* --- Reporting the results --- */
 
-/* Of two results for all pre hooks, the one that decides. */
+/* Returns true if result `a` should replace `b` in the summary of all pre hooks. */
 static bool outweighs(enum dc_ws_ran a, enum dc_ws_ran b)
 {
     return a > DC_WS_RAN ? a > b : a == DC_WS_RUNNING && b == DC_WS_RAN;
@@ -441,7 +456,10 @@ static void sum_up_pre(const struct target *t, struct dc_ws_ran_all *sum)
     }
 }
 
-/* While its pre hook runs, a pod may have nothing to thaw yet. */
+/*
+ * A failed thaw is not reported while the pre hook is running, because nothing may be frozen
+ * yet.
+ */
 static void sum_up_post(const struct target *t, struct dc_ws_ran_all *sum)
 {
     const struct dc_ws_target *s = &t->state;
@@ -500,7 +518,10 @@ json_t *dc_ws_runner_find_busy(const struct dc_ws_runner *runner, const char *ns
     return dc_steal(busy);
 }
 
-/* What frozenSince does not tell the next controller. */
+/*
+ * Returns true if the target belongs in status.pendingThaws, because frozenSince alone would
+ * not tell a restarted controller to thaw it.
+ */
 static bool is_reported(const struct dc_ws_target *s, bool is_frozen)
 {
     const bool in_time = s->pre == DC_WS_RUNNING && s->wanted == DC_WS_WANT_FROZEN;
@@ -529,7 +550,7 @@ bool dc_ws_runs_report(const struct dc_ws_runs *all, json_t *status)
 {
     const bool is_frozen = json_object_get(status, "frozenSince") != NULL;
 
-    (void)json_object_del(status, "pendingThaws"); /* may be absent */
+    (void)json_object_del(status, "pendingThaws"); /* May be absent. */
     for (size_t i = 0; all && i < all->n; i++)
         if (is_reported(&all->targets[i].state, is_frozen) &&
             !dc_json_append(status, "pendingThaws", make_pending(&all->targets[i])))

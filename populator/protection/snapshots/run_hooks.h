@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/run_hooks.h - run the hooks of a snapshot in its pods or its virtual machine, each as hook_target.h says.
+ * snapshots/run_hooks.h - runs a snapshot's hooks in its pods or VM, as scheduled by
+ * hook_target.h.
  *
- * They have a timer of their own: no pod waits for its thaw on the hook of another one, or on a write to the API server.
- * All on the loop's thread.
+ * Hooks run on their own timer, so a thaw never waits for another pod's hook or for an API
+ * write. Call these functions only on the event loop's thread.
  */
 #pragma once
 #include "base/text/json.h"
@@ -13,56 +14,77 @@
 
 struct dc_ws_runs;
 
-/* What the hooks of all snapshots share. Zeros, but for the first part. */
+/*
+ * State shared by the hooks of all snapshots. Set every field except `first`, which starts as
+ * NULL.
+ */
 struct dc_ws_runner {
     struct dc_loop *loop;
     struct dc_kube *kube;
-    /* Something has changed for the snapshot with this UID. */
+    /* Called when the hook state of the snapshot with this UID may have changed. */
     void (*changed)(void *arg, const char *uid);
     void *arg;
 
     struct dc_ws_runs *first;
 };
 
-/* How the hooks of one snapshot stand. Texts are borrowed until the loop runs again; "": none. */
+/*
+ * A summary of one snapshot's hooks. Strings are "" when absent, and valid until the event loop
+ * runs again.
+ */
 struct dc_ws_ran_all {
-    enum dc_ws_ran pre;  /* the worst, of those that must not fail                 */
-    enum dc_ws_ran post; /* DC_WS_RAN_FAILED: some are stuck, the others are thawed */
-    bool expired;        /* the thaw began before all volumes were taken           */
-    bool pending;        /* some post hook runs, or will                           */
-    const char *pre_text, *post_text; /* which one has failed, or is waited for    */
-    const char *ignored_text;         /* of a pre hook that was allowed to fail    */
+    enum dc_ws_ran pre; /* The worst result among the pre hooks that must succeed. */
+    /* DC_WS_RAN_FAILED means that some thaws keep failing and the rest are done. */
+    enum dc_ws_ran post;
+    bool expired; /* The thaw began before all volume snapshots were taken. */
+    bool pending; /* A post hook is running or still has to run. */
+    /* Describe the hook that failed or is still running. */
+    const char *pre_text, *post_text;
+    const char *ignored_text; /* The error of a pre hook that is allowed to fail. */
 };
 
 /*
- * For the hooks in the status of snapshot: see begin.h. Those of status.pendingThaws are taken over from an
- * earlier controller. DC_NO_MEMORY.
+ * Creates the state for running the hooks in the snapshot's status, and resumes any
+ * status.pendingThaws left by a previous controller process. Fails with DC_NO_MEMORY.
  */
 int dc_ws_runs_new(struct dc_ws_runner *runner, const json_t *snapshot, struct dc_ws_runs **ret,
                    struct dc_err *err);
 /*
- * Follow status.frozenSince: a new one begins a freeze, which ends at its limit at the latest. in_doubt: an earlier controller
- * wrote it, and its pre hooks may still be running.
+ * Picks up status.frozenSince. A new value begins a freeze period, which ends after
+ * freezeTimeoutSeconds at the latest. `in_doubt` means that pre hooks from a previous
+ * controller process may still be running.
  */
 void dc_ws_runs_follow(struct dc_ws_runs *all, const json_t *snapshot, bool in_doubt);
-/* While frozenSince is being written, so that no other snapshot begins to freeze or thaw the same workload. */
+/*
+ * Reserves the workload while frozenSince is being written, so that no other snapshot starts to
+ * freeze or thaw it.
+ */
 void dc_ws_runs_reserve(struct dc_ws_runs *all, bool reserved);
-/* Both may be repeated. early: not all volumes are taken. */
+/*
+ * Start the pre or post hooks. Both functions are idempotent. `early` means that some volume
+ * snapshots are not taken yet.
+ */
 void dc_ws_runs_freeze(struct dc_ws_runs *all);
 void dc_ws_runs_thaw(struct dc_ws_runs *all, bool early);
 
-/* all may be NULL in these. */
+/* This function and the next four accept NULL for `all`. */
 void dc_ws_runs_sum_up(const struct dc_ws_runs *all, struct dc_ws_ran_all *ret);
-/* Whether they have followed what the status of snapshot says. */
+/* Returns true if `all` is up to date with the snapshot's frozenSince and pendingThaws. */
 bool dc_ws_runs_are_current(const struct dc_ws_runs *all, const json_t *snapshot);
-/* Whether a post hook is running just now. */
+/* Returns true if a post hook is running. */
 bool dc_ws_runs_are_thawing(const struct dc_ws_runs *all);
-/* Write status.pendingThaws, or remove it. False: out of memory. */
+/* Sets or removes status.pendingThaws. Returns false if out of memory. */
 bool dc_ws_runs_report(const struct dc_ws_runs *all, json_t *status);
-/* The snapshot is gone, perhaps because somebody removed its finalizer: thaw what is left, then free all. */
+/*
+ * Finishes any outstanding thaws in the background, and then frees `all`. This works even if
+ * the snapshot is gone because its finalizer was removed.
+ */
 void dc_ws_runs_abandon(struct dc_ws_runs *all);
 
-/* The snapshots of a namespace that are reserved or are thawing, as they were then: a new array; NULL: out of memory. */
+/*
+ * Returns a new array of the namespace's snapshots that have reserved or are thawing a
+ * workload, as copied by dc_ws_runs_new(). Returns NULL if out of memory.
+ */
 json_t *dc_ws_runner_find_busy(const struct dc_ws_runner *runner, const char *ns);
-/* Frees all runs, and cancels their hooks. */
+/* Cancels all hooks and frees their state. */
 void dc_ws_runner_done(struct dc_ws_runner *runner);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/schedule.c - reconcile a WorkloadSnapshot with a schedule: observe its snapshots and who reads them, ask
- * schedule_plan.c, and turn the plan into an outcome. Field names: deploy/crds.
+ * snapshots/schedule.c - reconciles a WorkloadSnapshot that has a schedule. It observes the
+ * schedule's snapshots and their readers, and applies the plan from schedule_plan.c. Field
+ * names are defined in deploy/crds.
  */
 #include "snapshots/controller.h"
 
@@ -17,16 +18,20 @@
 #include "snapshots/schedule_plan.h"
 #include "snapshots/snapshot_limit.h"
 
-enum { STARTING = DC_WS_READING_VOLUMES + 1, REMOVING }; /* view->step */
+/* Values of view->step. */
+enum { STARTING = DC_WS_READING_VOLUMES + 1, REMOVING };
 
 struct memory {
     struct dc_ws_check check;
-    int64_t due_s; /* of the snapshot that it starts, and its name */
+    /* The due time and name of the snapshot that is being started. */
+    int64_t due_s;
     char starting[DC_SCHEDULED_NAME_SIZE];
-    char refusal[DC_WS_TEXT_SIZE];         /* of that snapshot, by the API server; "": none */
-    char removing[DC_SCHEDULED_NAME_SIZE]; /* the last one that it tried to delete */
-    char refused[DC_SCHEDULED_NAME_SIZE];  /* the last one whose delete was refused */
-    char undeleted[DC_SCHEDULED_NAME_SIZE], why_undeleted[DC_WS_TEXT_SIZE]; /* the first */
+    /* The API server's error for the starting snapshot, or "". */
+    char refusal[DC_WS_TEXT_SIZE];
+    char removing[DC_SCHEDULED_NAME_SIZE]; /* The last snapshot that we tried to delete. */
+    char refused[DC_SCHEDULED_NAME_SIZE];  /* The last snapshot whose deletion was rejected. */
+    /* The first snapshot whose deletion was rejected, and the error. */
+    char undeleted[DC_SCHEDULED_NAME_SIZE], why_undeleted[DC_WS_TEXT_SIZE];
     bool is_default_limit_confirmed;
 };
 
@@ -36,7 +41,7 @@ static bool is_in_phase(const json_t *object, const char *one, const char *other
            dc_json_text_is(object, "status.phase", other);
 }
 
-/* --- Who reads a snapshot --- */
+/* --- Restores, exports and clones that read a snapshot --- */
 
 static void key_active(const json_t *reader, struct dc_keys *ret)
 {
@@ -92,7 +97,9 @@ static bool is_being_cloned(struct dc_view *v, const json_t *snapshot)
 
 /* --- The snapshots of a schedule --- */
 
-/* The storage's clock may be behind ours. */
+/*
+ * Uses the later of startTime and creationTime, because the storage's clock may be behind ours.
+ */
 static struct dc_ws_taken observe_taken(const json_t *snapshot, bool in_use)
 {
     const int64_t cut_s = dc_time_s(snapshot, "status.creationTime");
@@ -113,7 +120,10 @@ static struct dc_ws_taken observe_taken(const json_t *snapshot, bool in_use)
         .deadline_s = start_s + dc_json_int(snapshot, "spec.deadlineSeconds")};
 }
 
-/* members: the oldest first. From malloc; NULL: out of memory. */
+/*
+ * Observes `members`, which is sorted oldest first. Returns an array that the caller frees, or
+ * NULL if out of memory.
+ */
 static struct dc_ws_taken *observe_members(struct dc_view *v, const char *ns,
                                            const json_t *members)
 {
@@ -135,8 +145,9 @@ static struct dc_ws_taken *observe_members(struct dc_view *v, const char *ns,
 /* --- Time to live --- */
 
 /*
- * Of the same schedule, which may be gone; both have its label. Those of a release that did not write status.schedule go by
- * that; the source, which cannot be edited, makes them copies of the same volumes.
+ * Returns true if two snapshots with the same schedule label came from the same schedule, which
+ * may have been deleted. Older releases did not write status.schedule, so their snapshots are
+ * matched by the immutable spec.source.
  */
 static bool is_sibling(const json_t *snapshot, const json_t *other)
 {
@@ -173,7 +184,7 @@ static const json_t *find_beside(struct dc_view *v, const json_t *schedule, cons
     return dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(schedule), name);
 }
 
-/* The request that the snapshot of this name answers; NULL: none. */
+/* Returns the backupRequest for which the named snapshot is taken, or NULL. */
 static const char *find_request(const json_t *schedule, const char *name)
 {
     return dc_json_text_is(schedule, "status.lastRequest.snapshotName", name)
@@ -181,7 +192,10 @@ static const char *find_request(const json_t *schedule, const char *name)
                : NULL;
 }
 
-/* The CRD of an earlier release drops the name from the status, as it does adoptedUntil: then memory has it. */
+/*
+ * An older CRD prunes both startingSnapshot and adoptedUntil from the status. In that case, use
+ * the name kept in memory.
+ */
 static enum dc_ws_starting observe_starting(struct dc_view *v, struct memory *m,
                                             const json_t *schedule, int64_t last_s)
 {
@@ -194,7 +208,10 @@ static enum dc_ws_starting observe_starting(struct dc_view *v, struct memory *m,
     const json_t *snapshot = find_beside(v, schedule, m->starting);
     if (!snapshot)
         return DC_WS_STARTING_ABSENT;
-    /* One that is requested in the second in which the schedule was created looks adopted. */
+    /*
+     * A snapshot requested in the second that the schedule was created looks like an adopted
+     * member, but still needs status.schedule.
+     */
     return dc_scheduled_is_alike(schedule, snapshot) &&
                    !dc_json_at(snapshot, "status.schedule") &&
                    (find_request(schedule, m->starting) ||
@@ -203,7 +220,7 @@ static enum dc_ws_starting observe_starting(struct dc_view *v, struct memory *m,
                : DC_WS_STARTING_NONE;
 }
 
-/* A name that somebody has taken gives way to the next second. */
+/* Names the snapshot after its due time. If that name exists, tries the following seconds. */
 static void choose_name(struct dc_view *v, struct memory *m, const json_t *schedule,
                         int64_t due_s)
 {
@@ -221,13 +238,16 @@ json_t *dc_ws_scheduled_make(const json_t *schedule, const char *name)
     char label[DC_LABEL_SIZE];
 
     for (size_t i = 0; i < DC_LEN(own); i++)
-        (void)json_object_del(spec, own[i]); /* may be absent */
+        (void)json_object_del(spec, own[i]); /* May be absent. */
     return json_pack("{ss ss s{ss ss s{ss}} sO}", "apiVersion", r->api_version, "kind", r->kind,
                      "metadata", "name", name, "namespace", dc_namespace(schedule), "labels",
                      DC_LABEL_SCHEDULE, dc_label_value(dc_name(schedule), label), "spec", spec);
 }
 
-/* Write into the status of snapshot whose it is. Its own reconciler may be writing the first status just now. */
+/*
+ * Records the schedule in the snapshot's status.schedule. The snapshot's own reconciler may be
+ * writing its initial status at the same time.
+ */
 static void mark_snapshot(const json_t *schedule, const json_t *members, const json_t *snapshot,
                           struct dc_outcome *out)
 {
@@ -251,7 +271,10 @@ static void mark_snapshot(const json_t *schedule, const json_t *members, const j
         dc_add_request(out, &request, body);
 }
 
-/* After a delete that has failed, a snapshot that was refused is tried next. */
+/*
+ * Records the last response. A failed deletion clears the creation error, so that creation is
+ * retried next.
+ */
 static void note_answer(const struct dc_view *v, struct memory *m)
 {
     if (v->n_answers == 0 || v->step < STARTING)
@@ -265,7 +288,7 @@ static void note_answer(const struct dc_view *v, struct memory *m)
         m->refusal[0] = '\0';
 }
 
-/* --- Deletes that are refused --- */
+/* --- Rejected deletions --- */
 
 static void note_refused_delete(const struct dc_view *v, struct memory *m)
 {
@@ -278,7 +301,10 @@ static void note_refused_delete(const struct dc_view *v, struct memory *m)
     (void)snprintf(m->why_undeleted, sizeof m->why_undeleted, "%s", v->answers[0].err.msg);
 }
 
-/* The status names the same one until it is gone, or it would change with each try. */
+/*
+ * Keeps reporting the same undeletable snapshot until it is gone, so that the status does not
+ * change with every attempt.
+ */
 static void observe_refused(struct memory *m, struct dc_ws_taken *taken,
                             struct dc_ws_scheduled *o)
 {
@@ -295,9 +321,9 @@ static void observe_refused(struct memory *m, struct dc_ws_taken *taken,
         m->undeleted[0] = '\0';
 }
 
-/* --- Requests --- */
+/* --- On-demand snapshots --- */
 
-/* NULL: there is none that the status lacks. */
+/* Returns spec.backupRequest if the status does not record it yet, or NULL. */
 static const char *find_new_request(const json_t *schedule)
 {
     const char *request = dc_json_str(schedule, "spec.backupRequest");
@@ -306,14 +332,20 @@ static const char *find_new_request(const json_t *schedule)
                                                                                      : NULL;
 }
 
-/* A schedule that is created suspended may have come from a backup, with an old request and before its data. */
+/*
+ * A schedule that is created suspended may have been restored from a backup. Its backupRequest
+ * is then stale, and its PVCs may not have their data yet.
+ */
 static bool is_inherited(const json_t *schedule)
 {
     return dc_json_int(schedule, "metadata.generation") == 1 &&
            dc_json_bool(schedule, "spec.suspend");
 }
 
-/* status.lastRequest; NULL: there was none. taken: the snapshot that is begun, or NULL. */
+/*
+ * Builds status.lastRequest, or returns NULL if there was no request. `taken` is the name of
+ * the snapshot being started, or NULL.
+ */
 static json_t *make_request(const json_t *schedule, const char *taken)
 {
     const char *request = find_new_request(schedule);
@@ -325,7 +357,7 @@ static json_t *make_request(const json_t *schedule, const char *taken)
 
 /* --- The status --- */
 
-/* NULL for 0. */
+/* Returns an RFC 3339 string, or NULL if the time is 0. */
 static json_t *make_time(int64_t time_s)
 {
     char text[DC_RFC3339_SIZE];
@@ -334,7 +366,10 @@ static json_t *make_time(int64_t time_s)
     return time_s > 0 ? json_string(text) : NULL;
 }
 
-/* See runtime/schedule/scheduled_snapshot.h. */
+/*
+ * Returns the time up to which snapshots without status.schedule count as members. See
+ * runtime/schedule/scheduled_snapshot.h.
+ */
 static int64_t find_adopted_until(const json_t *schedule, const json_t *members)
 {
     int64_t until_s = dc_time_s(schedule, "status.adoptedUntil");
@@ -382,7 +417,7 @@ static void report_plan(struct dc_view *v, const json_t *schedule, const json_t 
                      m->starting);
 }
 
-/* Returns true if making room takes the place of the plan's action. */
+/* Handles a volume at its snapshot limit. Returns true if the plan's action has to wait. */
 static bool make_room(struct dc_view *v, const json_t *schedule,
                       const struct dc_ws_scheduled *o, struct memory *m,
                       enum dc_ws_schedule_action action, struct dc_outcome *out)
@@ -444,7 +479,7 @@ static void reconcile_schedule(struct dc_view *v, const json_t *schedule, void *
     }
     if (dc_ws_check_continue(v, schedule, &m->check, out))
         return;
-    /* Without its zone, it is not known which to keep. */
+    /* Retention depends on the time zone, so keep all snapshots if the schedule is invalid. */
     if (dc_schedule_read(schedule, o.now_s, &o.schedule, &problem) != 0 &&
         dc_json_at(schedule, "spec.retention"))
         o.keep = (struct dc_retention){0};

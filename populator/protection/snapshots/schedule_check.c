@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/schedule_check.c - makes the first status of a snapshot, and keeps only its refusal. */
+/*
+ * snapshots/schedule_check.c - validates a schedule by building, and then discarding, a
+ * snapshot's initial status.
+ */
 #include "snapshots/schedule_check.h"
 
 #include <stdio.h>
@@ -8,7 +11,9 @@
 #include "base/num.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 
-/* Workloads are not watched, so the check is repeated: after 3 s, and at last every 6 minutes. */
+/*
+ * Workloads are not watched, so the check is retried, backing off from 3 s to about 6 minutes.
+ */
 #define RETRY_MS      3000u
 #define DOUBLINGS_MAX 7u
 
@@ -39,7 +44,9 @@ bool dc_ws_check_continue(const struct dc_view *v, const json_t *schedule,
     dc_autojson json_t *status = dc_steal(out->status);
     refuse_exclusion(status, &refusal);
     check->has_passed = status && !refusal.reason;
-    /* The workload may be applied a moment after its schedule, and its PVCs take time to bind. */
+    /*
+     * The workload may be applied a moment after its schedule, and its PVCs take time to bind.
+     */
     const bool reports =
         refusal.reason && check->tries > 1 && strcmp(refusal.reason, "ClaimNotReady") != 0;
     (void)snprintf(check->problem, sizeof check->problem, "%s", reports ? refusal.message : "");

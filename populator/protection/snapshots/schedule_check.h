@@ -1,24 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/schedule_check.h - runs a snapshot's checks for a schedule that has taken none, so
- * that a mistake shows when the schedule is created.
+ * snapshots/schedule_check.h - validates the source of a schedule that has no snapshots yet, so
+ * that mistakes are reported before its first run.
  */
 #pragma once
 
 #include "snapshots/controller.h"
 
-/* A zeroed one is due. */
+/* When zero-initialised, the check runs immediately. */
 struct dc_ws_check {
-    json_t *source; /* answers between two steps; owned */
+    json_t *source; /* Owned. The responses kept between two rounds of reads. */
     bool has_passed;
     unsigned tries;
     uint64_t due_ms;
-    char problem[DC_WS_TEXT_SIZE]; /* "": none is known */
+    char problem[DC_WS_TEXT_SIZE]; /* "" if no problem is known. */
 };
 
-/* Takes the view's answers, if they are the check's. True: out has further reads. */
+/*
+ * Handles the view's responses if they belong to this check. Returns true if it added further
+ * reads to `out`.
+ */
 bool dc_ws_check_continue(const struct dc_view *v, const json_t *schedule,
                           struct dc_ws_check *check, struct dc_outcome *out);
-/* Starts the next try, or asks to be woken for it. */
+/* Starts the next attempt, or sets a timer for it. */
 void dc_ws_check_start(const struct dc_view *v, const json_t *schedule,
                        struct dc_ws_check *check, struct dc_outcome *out);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/schedule_plan.c - when a schedule takes its next snapshot, which of its snapshots it deletes, and what it says of its health. */
+/*
+ * snapshots/schedule_plan.c - decides when a schedule takes and deletes snapshots, and reports
+ * its health.
+ */
 #include "snapshots/schedule_plan.h"
 
 #include <stdarg.h>
@@ -48,7 +51,7 @@ static bool continues_claim(const struct dc_ws_taken *later, const struct dc_ws_
            is_ephemeral(earlier->object, claim);
 }
 
-/* One that cannot be restored just now does not stand in for one that can. */
+/* An unready snapshot does not count as a later copy of a ready one. */
 static bool has_later_copy(const struct dc_ws_taken *taken, size_t n, size_t i,
                            const char *claim)
 {
@@ -93,7 +96,8 @@ const struct dc_ws_taken *dc_ws_find_victim(const struct dc_ws_taken *taken, siz
 {
     dc_autofree struct dc_retained *series = calloc(n + 1, sizeof *series);
     const struct dc_ws_taken *victim = NULL;
-    size_t succeeded = 0, ended = 0; /* ended: of the later ones */
+    /* `ended` counts the finished snapshots that are newer than the current one. */
+    size_t succeeded = 0, ended = 0;
 
     *ret_spared = NULL;
     if (!series)
@@ -120,15 +124,23 @@ const struct dc_ws_taken *dc_ws_find_victim(const struct dc_ws_taken *taken, siz
 
 /* --- The plan --- */
 
-/* Snapshots in a row that wait for their storage. More would only add to its load. */
+/*
+ * The schedule pauses after this many consecutive unready snapshots. More would only add load
+ * to the storage.
+ */
 #define UNREADY_MAX 3
 
-/* What the snapshots of the schedule come to. NULL: there is none. */
+/* A summary of the schedule's snapshots. Pointers are NULL if no snapshot matches. */
 struct sum {
-    const struct dc_ws_taken *ended, *whole; /* the latest */
-    const struct dc_ws_taken *unready;       /* the oldest of those that hold up the next */
+    /* The latest finished snapshot and the latest complete one. */
+    const struct dc_ws_taken *ended, *whole;
+    const struct dc_ws_taken *unready; /* The oldest snapshot that is late in becoming ready. */
     size_t n_unready;
-    int64_t busy_until_s; /* one is being taken; DC_SCHEDULE_NEVER: until it says otherwise */
+    /*
+     * A snapshot in progress delays the next until this time. DC_SCHEDULE_NEVER means until its
+     * status changes.
+     */
+    int64_t busy_until_s;
 };
 
 static struct sum sum_up(const struct dc_ws_scheduled *o)
@@ -240,7 +252,7 @@ static void describe_undeleted(const struct dc_ws_scheduled *o, struct dc_ws_sch
                    o->undeleted, o->why_undeleted);
 }
 
-/* One that is due answers a request as well. */
+/* Starts a snapshot that is due or requested. One snapshot serves both purposes. */
 static void plan_time(const struct dc_ws_scheduled *o, const struct sum *s,
                       struct dc_ws_schedule_plan *p)
 {
@@ -273,7 +285,10 @@ void dc_ws_plan_schedule(const struct dc_ws_scheduled *o, struct dc_ws_schedule_
         describe_spared(o, spared, ret);
     if (victim && o->undeleted)
         describe_undeleted(o, ret);
-    /* One that is on its way is completed even if the schedule was suspended meanwhile: it may exist already. */
+    /*
+     * Finish starting a snapshot even if the schedule has been suspended since, because it may
+     * already exist.
+     */
     ret->is_starting = o->starting == DC_WS_STARTING_UNMARKED ||
                        (o->starting == DC_WS_STARTING_ABSENT &&
                         (o->starts_request || !(o->suspended && o->refusal[0])));
@@ -284,7 +299,7 @@ void dc_ws_plan_schedule(const struct dc_ws_scheduled *o, struct dc_ws_schedule_
         plan_time(o, &s, ret);
     if (ret->overdue_s > o->now_s)
         ret->wake_s = DC_MIN(ret->wake_s, ret->overdue_s);
-    /* A quota may refuse the next one until another is deleted. */
+    /* A quota may reject the next snapshot until an old one is deleted. */
     if (victim && (ret->action == DC_WS_SCHEDULE_REST || o->refusal[0])) {
         ret->action = DC_WS_SCHEDULE_REMOVE;
         ret->victim = victim;

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/schedule_plan.h - what happens next to a WorkloadSnapshot with a schedule, which takes others. Pure functions.
+ * snapshots/schedule_plan.h - pure functions that decide when a schedule creates and deletes
+ * snapshots.
  *
- *     it is time, or one is requested -> the status has that time, and the name of the snapshot -> create it -> its status has the UID of the
- *         schedule and a number -> the status of the schedule has no name any more
- *     retention names a snapshot -> delete it
+ * 1. When a snapshot is due or requested, record its time and name in the schedule's status.
+ * 2. Create the snapshot.
+ * 3. Record the schedule's UID and a sequence number in the snapshot's status.
+ * 4. Remove the name from the schedule's status.
  *
- * The name is written first so that the next controller can prove a snapshot to be the schedule's, whenever this one dies.
+ * The name is recorded first so that, after a crash at any point, the controller can verify
+ * that the snapshot belongs to the schedule.
  */
 #pragma once
 #include <stdbool.h>
@@ -20,34 +23,38 @@
 /* --- Retention --- */
 
 /*
- * base/time/retention.h chooses among those that have succeeded. Whatever its age, the last
- * copy of a claim stays, and so does a snapshot that is held or being read.
+ * base/time/retention.h chooses which successful snapshots to keep. The last copy of a PVC is
+ * always kept, and so is a snapshot that is on hold or being read.
  */
 
-/* One that was taken on schedule. Arrays of them have the oldest first, and none that is being deleted. */
+/*
+ * A scheduled snapshot. Arrays of these are sorted oldest first, and omit snapshots that are
+ * being deleted.
+ */
 struct dc_ws_taken {
     const json_t *object;
     const char *name;
     bool ended, succeeded;
-    bool ready;            /* it can be restored                           */
-    bool whole;            /* ... and has all claims                       */
-    bool in_use;           /* a restore, an export or a clone reads it     */
-    bool was_tried;        /* its delete was refused, or that of a later one: others go first */
-    bool held;             /* spec.hold */
-    const char *missing;   /* a claim that it has left out; NULL: none     */
-    const json_t *volumes; /* status.volumes                               */
-    int64_t time_s;        /* when its volumes were taken; 0: not all are  */
-    int64_t deadline_s;    /* until when they had to be                    */
+    bool ready;  /* The snapshot can be restored. */
+    bool whole;  /* The snapshot can be restored and includes every PVC. */
+    bool in_use; /* A restore, export or clone is reading the snapshot. */
+    /* Deleting this or a later snapshot was rejected, so try the others first. */
+    bool was_tried;
+    bool held;             /* spec.hold is true. */
+    const char *missing;   /* A PVC that the snapshot lacks, or NULL. */
+    const json_t *volumes; /* status.volumes. */
+    int64_t time_s;        /* When the volume snapshots were taken, or 0 if some are not yet. */
+    int64_t deadline_s;    /* The deadline for taking the volume snapshots. */
 };
 
-/* A PVC whose data no later snapshot continues; NULL: there is none. Borrowed. */
+/* Returns the name of a PVC for which taken[i] is the last copy (borrowed), or NULL. */
 const char *dc_ws_find_last_copy(const struct dc_ws_taken *taken, size_t n, size_t i);
-/* Whether neither retention nor ttlSeconds may delete taken[i]. */
+/* Returns true if neither retention nor ttlSeconds may delete taken[i]. */
 bool dc_ws_must_stay(const struct dc_ws_taken *taken, size_t n, size_t i);
 
 /*
- * One to delete; NULL: none. The latest failure stays until a later one succeeds.
- * *ret_spared: one that is beyond the rules, and stays as the last copy of a claim; NULL: none was met.
+ * Returns a snapshot to delete, or NULL. A failed snapshot is kept until a later one ends.
+ * *ret_spared is an expired snapshot that is kept as the last copy of a PVC, or NULL.
  */
 const struct dc_ws_taken *dc_ws_find_victim(const struct dc_ws_taken *taken, size_t n,
                                             const struct dc_retention *keep,
@@ -55,53 +62,54 @@ const struct dc_ws_taken *dc_ws_find_victim(const struct dc_ws_taken *taken, siz
 
 /* --- The plan --- */
 
-/* The snapshot that status.startingSnapshot names. */
+/* The state of the snapshot in status.startingSnapshot. */
 enum dc_ws_starting {
-    DC_WS_STARTING_NONE, /* or it is a member already, or is somebody else's */
+    DC_WS_STARTING_NONE, /* There is none, it is already a member, or it is not ours. */
     DC_WS_STARTING_ABSENT,
     DC_WS_STARTING_UNMARKED,
 };
 
-/* Times are seconds since 1970. */
+/* The observed state of a schedule. Times are Unix seconds. */
 struct dc_ws_scheduled {
     int64_t now_s, created_s;
-    int64_t last_s;     /* when the last one was due, or the schedule was created */
-    int64_t deadline_s; /* spec.deadlineSeconds */
+    int64_t last_s; /* When the last snapshot was due, or else when the schedule was created. */
+    int64_t deadline_s; /* spec.deadlineSeconds. */
     struct dc_schedule schedule;
-    const char *problem;  /* with the schedule; "": none */
-    const char *obstacle; /* to its first snapshot; NULL: none is known */
+    const char *problem;  /* Why the schedule is invalid, or "". */
+    const char *obstacle; /* Why the first snapshot would fail or be incomplete, or NULL. */
     bool suspended;
     const struct dc_ws_taken *taken;
     size_t n_taken;
     struct dc_retention keep;
-    bool requested;      /* spec.backupRequest has no snapshot yet */
-    bool starts_request; /* the one that is starting is for it */
+    bool requested;      /* spec.backupRequest has no snapshot yet. */
+    bool starts_request; /* The starting snapshot is for spec.backupRequest. */
     enum dc_ws_starting starting;
-    const char *refusal; /* what the API server said to the last request; "": it was done */
-    const char *undeleted, *why_undeleted; /* one whose delete it has refused; NULL: none */
+    const char *refusal; /* The API server's error for the last request, or "". */
+    /* A snapshot whose deletion was rejected (or NULL), and the error. */
+    const char *undeleted, *why_undeleted;
 };
 
 enum dc_ws_schedule_action {
     DC_WS_SCHEDULE_REST,
-    DC_WS_SCHEDULE_TAKE,   /* write time and name into the status */
-    DC_WS_SCHEDULE_CREATE, /* the snapshot of that name           */
-    DC_WS_SCHEDULE_MARK,   /* write into its status whose it is   */
+    DC_WS_SCHEDULE_TAKE,   /* Record the next snapshot's time and name in the status. */
+    DC_WS_SCHEDULE_CREATE, /* Create the recorded snapshot. */
+    DC_WS_SCHEDULE_MARK,   /* Set the snapshot's status.schedule. */
     DC_WS_SCHEDULE_REMOVE,
 };
 
 struct dc_ws_schedule_plan {
     enum dc_ws_schedule_action action;
-    int64_t due_s;                    /* TAKE                              */
-    bool is_due;                      /* TAKE; false: it is only requested */
-    const struct dc_ws_taken *victim; /* REMOVE                            */
-    int64_t wake_s;                   /* REST; DC_SCHEDULE_NEVER: something comes */
-    bool is_starting;                 /* status.startingSnapshot stays     */
-    int64_t success_s;                /* of the latest whole snapshot; 0: there is none */
-    int64_t overdue_s;                /* from when on there should be a later one       */
+    int64_t due_s; /* For DC_WS_SCHEDULE_TAKE, the snapshot's nominal time. */
+    bool is_due;   /* False if the snapshot is taken only on request. */
+    const struct dc_ws_taken *victim; /* The snapshot to delete, for DC_WS_SCHEDULE_REMOVE. */
+    int64_t wake_s;    /* When to reconcile again, or DC_SCHEDULE_NEVER to wait for an event. */
+    bool is_starting;  /* Keep status.startingSnapshot. */
+    int64_t success_s; /* The time of the latest complete snapshot, or 0. */
+    int64_t overdue_s; /* When the next complete snapshot becomes overdue. */
     bool is_good;
-    const char *reason; /* of the condition Scheduled */
+    const char *reason; /* The reason for the Scheduled condition. */
     char message[DC_WS_TEXT_SIZE];
 };
 
-/* *ret borrows from o. */
+/* Decides the schedule's next action and status. *ret borrows from `o`. */
 void dc_ws_plan_schedule(const struct dc_ws_scheduled *o, struct dc_ws_schedule_plan *ret);

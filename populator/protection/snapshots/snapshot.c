@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/snapshot.c - reconcile a WorkloadSnapshot that is taken once: observe it, ask plan.c, and turn the plan into an
- * outcome and into an order for its hooks.
+ * snapshots/snapshot.c - reconciles a single WorkloadSnapshot: observes it, calls plan.c, and
+ * turns the plan into API requests and hook commands.
  */
 #include "snapshots/controller.h"
 
@@ -18,51 +18,60 @@
 
 /* The default of spec.readyTimeoutSeconds: some storage copies terabytes first. */
 #define READY_TIMEOUT_S 86400
-/* The VolumeSnapshots of a group are there before it can be read, but the last of them may not say so yet. */
+/*
+ * How long to wait for a ready group's VolumeSnapshots, which may report readiness slightly
+ * later.
+ */
 #define MEMBERS_MS 60000
-/* When the hooks could not be set up for want of memory. */
+/* The retry delay in case setting up the hooks runs out of memory. */
 #define FOLLOW_AGAIN_MS 1000
 
-/* What a reconcile wants of the hooks. */
+/* A command from the reconciler to the hook runner. */
 enum order {
     ORDER_NONE,
-    ORDER_RESERVE, /* frozenSince is being written */
-    ORDER_FOLLOW,  /* the status has frozenSince or pendingThaws, which they do not know yet */
-    ORDER_FOLLOW_IN_DOUBT, /* ... and pre hooks of an earlier controller may be running */
+    ORDER_RESERVE, /* frozenSince is being written. */
+    ORDER_FOLLOW,  /* Pick up frozenSince or pendingThaws from the status. */
+    /* Like ORDER_FOLLOW, but a previous controller's pre hooks may be running. */
+    ORDER_FOLLOW_IN_DOUBT,
     ORDER_FREEZE,
     ORDER_THAW,
-    ORDER_THAW_EARLY, /* before all volumes are taken */
+    ORDER_THAW_EARLY, /* Thaw before all volume snapshots are taken. */
     ORDER_END,
 };
 
-/* What this process knows beside the status. */
+/* State that is kept only in this process. */
 struct memory {
-    json_t *source;   /* the answers that came first: see read_source.c */
-    int64_t began_ms; /* wall time when it first read the source; 0: not yet */
-    char refusal
-        [DC_WS_TEXT_SIZE];   /* of VolumeSnapshots or a group, by the API server; "": none */
-    bool marked;             /* whatever status.frozenSince says, this process has written */
-    bool labelled, cleaned;  /* the claims, for a group */
-    struct dc_ws_runs *runs; /* its hooks, from the first freeze until all are thawed */
+    json_t *source;   /* The responses from the first round in read_source.c. */
+    int64_t began_ms; /* The wall time of the first attempt to read the source, or 0. */
+    /* The API server's error for a VolumeSnapshot or group request, or "". */
+    char refusal[DC_WS_TEXT_SIZE];
+    bool marked; /* This process has tried to write status.frozenSince. */
+    /* Whether the group label was added to the PVCs, and removed again. */
+    bool labelled, cleaned;
+    /* The hook state, from the first freeze until everything is thawed. */
+    struct dc_ws_runs *runs;
     enum order order;
 };
 
-/* Borrowed from the view. */
+/* The plan's input and the objects behind it, which are borrowed from the view. */
 struct observation {
     struct dc_ws_observed observed;
     const json_t *snapshot;
-    const json_t *group; /* the VolumeGroupSnapshot; NULL: none */
-    const json_t *
-        named; /* status.volumes with the names of its VolumeSnapshots; NULL: not all are known */
-    /* In the order of status.volumes. */
-    const json_t *volume_snapshots[DC_WS_VOLUMES]; /* NULL: none */
+    const json_t *group; /* The VolumeGroupSnapshot, or NULL. */
+    /* status.volumes with the names of the group's members, or NULL until all are known. */
+    const json_t *named;
+    /* These arrays are in the order of status.volumes. */
+    const json_t *volume_snapshots[DC_WS_VOLUMES]; /* NULL if missing. */
     bool is_name_taken[DC_WS_VOLUMES];
     struct dc_ws_volume volumes[DC_WS_VOLUMES];
 };
 
-/* --- Answers --- */
+/* --- Responses --- */
 
-/* The last failure that another try may mend, or with final the last that it will not; NULL: none. */
+/*
+ * Returns the last permanent error if `final` is set, and otherwise the last transient one.
+ * Returns NULL if there is none.
+ */
 static const struct dc_err *find_failure(const struct dc_view *v, bool final)
 {
     const struct dc_err *found = NULL;
@@ -83,7 +92,10 @@ static void note_refusal(struct memory *m, const struct dc_err *err)
     (void)snprintf(m->refusal, sizeof m->refusal, "%s", err ? err->msg : "");
 }
 
-/* A refusal of the group or of its label makes the plan take VolumeSnapshots instead. */
+/*
+ * Records the responses. If the group snapshot or its label is rejected, the plan falls back to
+ * VolumeSnapshots.
+ */
 static void note_answers(const struct dc_view *v, struct memory *m)
 {
     const struct dc_err *passing = find_failure(v, false), *final = find_failure(v, true);
@@ -94,7 +106,7 @@ static void note_answers(const struct dc_view *v, struct memory *m)
         note_refusal(m, final);
         m->labelled = !final;
     } else if (v->step == DC_WS_UNLABELLING && !passing) {
-        m->cleaned = true; /* also where a claim is gone, or may not be changed any more */
+        m->cleaned = true; /* Even if a PVC is gone or the patch was denied. */
     }
 }
 
@@ -114,7 +126,10 @@ static void observe_volume(const json_t *volume, const json_t *snapshot,
     };
 }
 
-/* KubeVirt thaws a machine when its time is over, also if no controller is there. */
+/*
+ * Returns the seconds from the freeze to the latest volume snapshot. This shows whether
+ * KubeVirt's timer thawed the VM first, even while the controller was down.
+ */
 static int64_t find_cut_s(const struct observation *s, int64_t since_ms)
 {
     int64_t last_s = 0, cut_ms;
@@ -191,13 +206,15 @@ bool dc_ws_is_own(const json_t *snapshot, const json_t *volume, const json_t *ob
     return owner && dc_json_text_is(snapshot, "metadata.uid", owner);
 }
 
-/* Without the label it is somebody else's, whatever it is called. */
+/*
+ * Returns the object if it has our label, or NULL. A matching name alone does not make it ours.
+ */
 static const json_t *keep_labelled(const json_t *object)
 {
     return dc_json_label(object, DC_WS_LABEL_UID) ? object : NULL;
 }
 
-/* Of a group, each volume is as the group. */
+/* With a group snapshot, every volume takes its state from the VolumeGroupSnapshot. */
 static void observe_volumes(struct dc_view *v, const json_t *snapshot, struct observation *ret)
 {
     const json_t *volumes = dc_json_at(snapshot, "status.volumes");
@@ -268,7 +285,10 @@ static void add_holder(const json_t *other, struct observation *s)
         s->observed.freeze.holder = dc_name(other);
 }
 
-/* Who holds the same workload, and how many hold others: by their status, or by what it does not say yet or any more. */
+/*
+ * Finds the other snapshots that are freezing this or another workload. Checks the hook runner
+ * too, because a status may lag behind it.
+ */
 static void observe_holders(struct dc_view *v, struct observation *s)
 {
     const struct dc_ws_context *c = v->context;
@@ -319,14 +339,17 @@ static void observe_snapshot(struct dc_view *v, const json_t *snapshot, const st
     if (dc_clock_parse(dc_json_text_or_empty(snapshot, "status.frozenSince"), &since_ms))
         o->freeze.cut_s = find_cut_s(ret, since_ms);
     dc_ws_runs_sum_up(m->runs, &o->freeze.ran);
-    /* Once it has tried to write frozenSince, that may be stored: it waits for nobody, and the others wait for it. */
+    /*
+     * Once we have tried to write frozenSince, it may be stored and other snapshots wait for
+     * this one, so this one must not wait for them.
+     */
     if (is_about_to_freeze(ret) && !m->marked)
         observe_holders(v, ret);
 }
 
 /* --- The status --- */
 
-/* With an event if its reason is new. */
+/* Sets the Ready condition, and emits an event if its reason changed. */
 static void set_ready(const struct dc_view *v, const json_t *snapshot, const char *reason,
                       const char *message, struct dc_outcome *out)
 {
@@ -363,8 +386,8 @@ static bool may_be_lost_with_volume(struct dc_view *v, const json_t *item,
 }
 
 /*
- * Kubernetes does not notice when a driver deletes snapshots with their volume. The snapshot stays
- * ready, because it may have survived, and may then be the only copy.
+ * Kubernetes does not notice when a driver deletes snapshots with their volume. The snapshot
+ * stays ready, because it may have survived, and may then be the only copy.
  */
 static void warn_of_deleted_volume(struct dc_view *v, const json_t *snapshot,
                                    struct dc_ws_plan *plan, struct dc_outcome *out)
@@ -420,7 +443,10 @@ static void begin_snapshot(const struct dc_view *v, const json_t *snapshot, stru
               refusal.reason ? refusal.message : "the volume snapshots are being taken", out);
 }
 
-/* Of one that is being deleted, only what the next controller needs to thaw. */
+/*
+ * For a snapshot that is being deleted, updates only what a restarted controller needs in order
+ * to thaw.
+ */
 static void set_status(const struct dc_view *v, const struct observation *s,
                        const struct dc_ws_runs *runs, const struct dc_ws_plan *plan,
                        struct dc_outcome *out)
@@ -477,7 +503,7 @@ static void label_claims(const json_t *snapshot, bool add, struct dc_outcome *ou
     }
 }
 
-/* Of one whose stored status says that it is complete or has failed. */
+/* Applies spec.ttlSeconds. Call only if the stored phase is Succeeded or Failed. */
 static void delete_if_expired(struct dc_view *v, const json_t *snapshot, struct dc_outcome *out)
 {
     const int64_t ttl_s = dc_json_int(snapshot, "spec.ttlSeconds");
@@ -521,7 +547,7 @@ static void apply_action(struct dc_view *v, const struct observation *s,
         dc_destroy(out, DC_KUBE_GROUPSNAPSHOT, s->group,
                    dc_user_order(s->snapshot, dc_uid(s->group)));
         break;
-    case DC_WS_BEGIN: /* these are in the status, or are orders for the hooks */
+    case DC_WS_BEGIN: /* These actions only affect the status or the hooks. */
     case DC_WS_REFUSE:
     case DC_WS_GROUP_NAME:
     case DC_WS_FREEZE:
@@ -566,7 +592,7 @@ static void reconcile_snapshot(struct dc_view *v, const json_t *snapshot, void *
         return;
     }
     observe_members(v, &s, out);
-    if (dc_json_is_deleting(snapshot)) /* Kubernetes deletes what it owns */
+    if (dc_json_is_deleting(snapshot)) /* Garbage collection deletes the VolumeSnapshots. */
         dc_ws_plan_deleted(&s.observed, &plan);
     else
         dc_ws_plan_next(&s.observed, &plan);
@@ -576,17 +602,20 @@ static void reconcile_snapshot(struct dc_view *v, const json_t *snapshot, void *
     m->order = choose_order(&s, m, &plan);
     set_status(v, &s, m->runs, &plan, out);
     dc_wake_in(out, (uint64_t)DC_MAX(plan.wait_s, 0) * 1000);
-    /* These change what comes next, so the action is that of the next plan. */
+    /* These status changes affect the next plan, so store them before acting. */
     if (plan.mark == DC_WS_MARK_NOTHING && !plan.indication && !plan.group_reason)
         apply_action(v, &s, plan.action, out);
 }
 
-/* Whether or not the status can be written. The hooks wake the snapshot. */
+/*
+ * Passes the reconciler's command to the hook runner, even if the status cannot be written. The
+ * runner triggers a reconcile when hooks progress.
+ */
 static void direct_hooks(void *context, const json_t *snapshot, void *state)
 {
     struct dc_ws_context *c = context;
     struct memory *m = state;
-    struct dc_err ignored = {0}; /* the next reconcile gives the order again */
+    struct dc_err ignored = {0}; /* The next reconcile repeats the command. */
 
     if (m->order == ORDER_END) {
         dc_ws_runs_abandon(dc_steal(m->runs));

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/snapshot_limit.c - finds a volume at its snapshot limit, and evicts a snapshot of it. */
+/*
+ * snapshots/snapshot_limit.c - finds a volume at its snapshot limit, and evicts a snapshot of
+ * it.
+ */
 #include "snapshots/snapshot_limit.h"
 
 #include <string.h>
@@ -16,11 +19,14 @@
 
 struct full_volume {
     const char *claim;
-    const json_t *contents; /* Its VolumeSnapshotContents. */
-    unsigned count;         /* How many of them exist in the storage. */
+    const json_t *contents; /* The volume's VolumeSnapshotContents. */
+    unsigned count;         /* The number of its snapshots that exist in the storage. */
 };
 
-/* item is from status.volumes of the schedule's latest snapshot that has any. */
+/*
+ * Returns true if a volume cannot take another snapshot. `item` is an entry of the latest
+ * snapshot's status.volumes.
+ */
 static bool is_at_limit(struct dc_view *v, const struct dc_ws_limit_check *c,
                         const json_t *item, struct full_volume *ret)
 {
@@ -70,7 +76,9 @@ static const char *find_full_volume(struct dc_view *v, const struct dc_ws_limit_
     return NULL;
 }
 
-/* A deletion passes from the WorkloadSnapshot to the VolumeSnapshot, and then to its content. */
+/*
+ * A deletion passes from the WorkloadSnapshot to the VolumeSnapshot, and then to its content.
+ */
 static bool is_being_deleted(struct dc_view *v, const json_t *content)
 {
     const json_t *snapshot = dc_view_get(
@@ -96,7 +104,10 @@ static const json_t *find_pending_deletion(struct dc_view *v, const struct full_
     return NULL;
 }
 
-/* Neither a snapshot of the PVC's previous volume nor a retained one would free anything. */
+/*
+ * Skips snapshots of the PVC's previous PV and those with deletionPolicy Retain, because
+ * deleting them makes no room.
+ */
 static const struct dc_ws_taken *find_oldest_evictable(const struct dc_ws_limit_check *c,
                                                        const struct full_volume *full)
 {
@@ -178,7 +189,10 @@ bool dc_ws_make_room(struct dc_view *v, const struct dc_ws_limit_check *check,
                      "PVC %s has reached its limit of %u snapshots; waiting until "
                      "VolumeSnapshotContent %s is deleted",
                      full.claim, full.count, dc_name(pending));
-    /* The eviction follows once this is stored. An outdated CRD drops it, and nothing is deleted. */
+    /*
+     * Record the eviction first; the next reconcile deletes the snapshot. An outdated CRD
+     * prunes the record, so nothing is deleted.
+     */
     out->incomplete |= !dc_json_put(out->status, "lastEviction",
                                     json_pack("{ss ss*}", "neededBy", needed_by, "snapshotName",
                                               victim ? victim->name : NULL));

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/snapshot_limit.h - keeps a schedule working where a volume can have only a few snapshots.
+ * snapshots/snapshot_limit.h - keeps a schedule working where a volume can have only a few
+ * snapshots.
  *
- * Retention deletes a snapshot after a later one has succeeded, which cannot happen at the limit.
- * The schedule then evicts its oldest snapshot first. That needs evidence (I20): the driver's error,
- * or a limit on the StorageClass. A driver's default is not enough, because it can be raised.
+ * Retention deletes a snapshot after a later one has succeeded, which cannot happen at the
+ * limit. The schedule then evicts its oldest snapshot first. That needs evidence (I20): the
+ * driver's error, or a limit on the StorageClass. A driver's default is not enough, because it
+ * can be raised.
  *
  * Each new snapshot evicts at most one, however long the error lasts: see status.lastEviction.
  */
@@ -22,6 +24,9 @@ struct dc_ws_limit_check {
     bool *is_default_confirmed;
 };
 
-/* Adds to an outcome that has a status. Returns true while the starting snapshot has to wait. */
+/*
+ * Evicts a snapshot if a volume is at its limit. `out` must already have a status. Returns true
+ * while the starting snapshot has to wait.
+ */
 bool dc_ws_make_room(struct dc_view *v, const struct dc_ws_limit_check *check,
                      struct dc_outcome *out);

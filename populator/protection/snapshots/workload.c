@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * snapshots/workload.c - the claims, pods and other objects that belong to a workload.
+ * snapshots/workload.c - finds the PVCs, pods and other objects that belong to a workload.
  *
- * Names of claims, and members of a PodSpec: Kubernetes v1.36. Fields, labels and annotations of virtual machines:
- * kubevirt.io/api v1.6, core/v1/types.go and schema.go.
+ * PVC names and PodSpec fields follow Kubernetes v1.36. VM fields, labels and annotations
+ * follow kubevirt.io/api v1.6, core/v1/types.go and schema.go.
  */
 #include "snapshots/workload.h"
 
@@ -82,9 +82,12 @@ bool dc_ws_selector_text(const json_t *selector, struct dc_buf *ret)
     return !ret->failed;
 }
 
-/* --- The claims of a workload --- */
+/* --- A workload's PVCs --- */
 
-/* One more than may be in a snapshot is enough to refuse it. */
+/*
+ * Adds a unique PVC name. The list stops at one over the limit, which is enough to refuse the
+ * snapshot.
+ */
 static bool add_claim(struct dc_ws_volumes *v, const char *name)
 {
     const json_t *known;
@@ -105,7 +108,7 @@ static bool exclude_volume(struct dc_ws_volumes *v, const char *name, const char
                                                         reason, "message", message)) == 0;
 }
 
-/* Whether a type of volume holds no data of its own, or none that outlives a pod; those of virtual machines too. */
+/* Returns true if this type of pod or VM volume has no persistent data of its own. */
 static bool is_without_data(const json_t *volume)
 {
     static const char *const types[] = {"configMap",        "secret",
@@ -122,7 +125,7 @@ static bool is_without_data(const json_t *volume)
     return false;
 }
 
-/* The member that is not the name: "hostPath". */
+/* Returns the volume's type, such as "hostPath": its only key other than "name". */
 static const char *type_of(const json_t *volume)
 {
     const char *key;
@@ -135,8 +138,8 @@ static const char *type_of(const json_t *volume)
 }
 
 /*
- * NULL: it is none. Virtual machines name DataVolumes, whose claims have the same name, and
- * their `ephemeral` is an overlay on a claim that lasts.
+ * Returns the name of the volume's PVC, or NULL. A DataVolume's PVC has the same name, and a
+ * VM's `ephemeral` volume is an overlay on a persistent PVC.
  */
 static const char *claim_of(const json_t *volume)
 {
@@ -150,7 +153,7 @@ static const char *claim_of(const json_t *volume)
     return name;
 }
 
-/* pod: its name, where the spec is that of one pod; else NULL. */
+/* `pod` is the pod's name, or NULL if the volume comes from a pod template. */
 static bool add_volume(struct dc_ws_volumes *v, const json_t *volume, const char *pod)
 {
     const char *name = dc_json_text_or_empty(volume, "name");
@@ -184,7 +187,10 @@ static bool add_pod_volumes(struct dc_ws_volumes *v, const json_t *volumes, cons
     return true;
 }
 
-/* Whether name is "TEMPLATE-SET-5": also a claim that is left of a time with more replicas. */
+/*
+ * Returns true if the name has the form "TEMPLATE-SET-ORDINAL". This includes PVCs left over
+ * from scaling down.
+ */
 static bool is_of_template(const char *name, const char *template, const char *set)
 {
     char prefix[512];
@@ -228,7 +234,10 @@ static bool add_set_claims(struct dc_ws_volumes *v, const json_t *set, const jso
     return true;
 }
 
-/* What KubeVirt keeps of a TPM and of UEFI variables (pkg/storage/backend-storage). */
+/*
+ * Adds the PVCs in which KubeVirt stores the VM's TPM and UEFI state
+ * (pkg/storage/backend-storage).
+ */
 static bool add_machine_state(struct dc_ws_volumes *v, const json_t *machine,
                               const json_t *claims)
 {
@@ -245,7 +254,10 @@ static bool add_machine_state(struct dc_ws_volumes *v, const json_t *machine,
     return true;
 }
 
-/* Exports and drills make such claims, which an empty selector would take too. */
+/*
+ * Recognises the temporary PVCs of exports and restore tests, which an empty selector would
+ * match.
+ */
 static bool is_temporary(const json_t *claim)
 {
     const char *manager = dc_json_label(claim, "app.kubernetes.io/managed-by");
@@ -340,9 +352,9 @@ bool dc_ws_pod_uses(const json_t *pod, const char *claim)
     return uses;
 }
 
-#define NOTE_DOMAIN  "kubevirt.io/domain" /* on the pod of a machine: its name         */
+#define NOTE_DOMAIN  "kubevirt.io/domain" /* The VM's name, on its launcher pod. */
 #define LABEL_APP    "kubevirt.io"
-#define HOTPLUG_PODS "hotplug-disk" /* that attach volumes to a machine that runs */
+#define HOTPLUG_PODS "hotplug-disk" /* Pods that attach volumes to a running VM. */
 
 static bool is_of_machine(const json_t *pod, const char *machine)
 {
@@ -367,29 +379,32 @@ json_t *dc_ws_pods_beside(const json_t *pods, const json_t *machine)
 
 /* --- Secrets, ConfigMaps and ServiceAccounts --- */
 
-#define DEPTH_MAX 16 /* deeper than any of them */
+#define DEPTH_MAX 16 /* No reference is nested deeper than this. */
 
-/* Members whose value names an object, wherever they are: {"name": "x"}, or as the third column says. */
+/*
+ * Spec fields that reference an object, at any depth. The columns are the field, the referenced
+ * kind, and the subfield with the name.
+ */
 static const struct {
     const char *member, *kind, *name;
 } members[] = {
-    {"secret", "Secret", "secretName"}, /* of a volume    */
-    {"secret", "Secret", "name"},       /* ... projected  */
+    {"secret", "Secret", "secretName"}, /* A Secret volume. */
+    {"secret", "Secret", "name"},       /* A projected volume. */
     {"secretRef", "Secret", "name"},
     {"secretKeyRef", "Secret", "name"},
     {"networkDataSecretRef", "Secret", "name"},
     {"nodePublishSecretRef", "Secret", "name"},
-    {"imagePullSecrets", "Secret", "name"}, /* a list */
+    {"imagePullSecrets", "Secret", "name"}, /* An array of references. */
     {"azureFile", "Secret", "secretName"},
     {"containerDisk", "Secret", "imagePullSecret"},
-    {"container", "Secret", "imagePullSecret"}, /* of a machine's kernelBoot */
+    {"container", "Secret", "imagePullSecret"}, /* A VM's kernelBoot. */
     {"configMap", "ConfigMap", "name"},
     {"configMapRef", "ConfigMap", "name"},
     {"configMapKeyRef", "ConfigMap", "name"},
-    {"serviceAccount", "ServiceAccount", "serviceAccountName"}, /* of a machine */
+    {"serviceAccount", "ServiceAccount", "serviceAccountName"}, /* A VM's volume. */
 };
 
-/* Kubernetes makes it in each namespace, and puts it into each pod. */
+/* Kubernetes creates this ConfigMap in every namespace and mounts it in every pod. */
 #define ROOT_CA "kube-root-ca.crt"
 
 static json_t *find_reference(const json_t *references, const char *kind, const char *name)
@@ -408,7 +423,7 @@ static bool add_reference(json_t *references, const char *kind, const char *name
     json_t *known = name ? find_reference(references, kind, name) : NULL;
 
     if (known && !optional)
-        (void)json_object_del(known, "optional"); /* may be absent */
+        (void)json_object_del(known, "optional"); /* May be absent. */
     if (!name || known || strcmp(name, ROOT_CA) == 0 ||
         json_array_size(references) >= DC_WS_REFERENCES)
         return true;
@@ -417,7 +432,7 @@ static bool add_reference(json_t *references, const char *kind, const char *name
                                            "optional", optional ? json_true() : NULL)) == 0;
 }
 
-/* all: also what is optional. */
+/* Adds the references in one field. Optional ones are included only if `all` is set. */
 static bool add_member(json_t *references, bool all, const char *member, const json_t *value)
 {
     const bool optional = dc_json_bool(value, "optional");
@@ -464,7 +479,7 @@ static json_t *find_references(const json_t *workload, bool all)
     const char *account = dc_json_str(pod, "serviceAccountName");
     dc_autojson json_t *references = json_array();
 
-    /* Each namespace has the account "default". */
+    /* Every namespace has the ServiceAccount "default". */
     if (account && strcmp(account, "default") != 0 &&
         !add_reference(references, "ServiceAccount", account, false))
         return NULL;
@@ -498,7 +513,10 @@ const char *dc_ws_matcher(size_t i)
     return matchers[i];
 }
 
-/* KubeVirt has it in the spec up to 1.4, and in the status from then on, unless the spec asks for one. */
+/*
+ * Up to 1.4, KubeVirt stores the revision's name in the spec. Later versions use the status,
+ * unless the spec pins a revision.
+ */
 const char *dc_ws_revision_name(const json_t *machine, const char *matcher)
 {
     const json_t *wanted = json_object_get(json_object_get(machine, "spec"), matcher);
@@ -511,7 +529,10 @@ const char *dc_ws_revision_name(const json_t *machine, const char *matcher)
     return wanted && name[0] ? name : NULL;
 }
 
-/* A machine can name any ControllerRevision: that of a DaemonSet is not for everybody who may see snapshots. */
+/*
+ * A VM can reference any ControllerRevision. Record only KubeVirt's, so that a snapshot cannot
+ * expose, say, a DaemonSet's spec.
+ */
 static bool is_of_kubevirt(const json_t *revision)
 {
     return strncmp(dc_json_text_or_empty(revision, "data.apiVersion"), GROUP, strlen(GROUP)) ==

@@ -1,48 +1,61 @@
 // SPDX-License-Identifier: Apache-2.0
-/* snapshots/workload.h - the claims in which a workload keeps its data, and what else it needs. Pure functions over objects of the API. */
+/*
+ * snapshots/workload.h - pure functions that find a workload's PVCs and the other objects that
+ * it needs.
+ */
 #pragma once
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "kube/resource.h"
 
-#define DC_WS_VOLUMES 256 /* in one snapshot: its record has to fit into an object of the API */
+/* The most volumes per snapshot, so that its status fits in one API object. */
+#define DC_WS_VOLUMES 256
 
-/* On a claim of KubeVirt: the name of the virtual machine whose TPM and UEFI variables it has. */
+/* KubeVirt's label on the PVC with a VM's TPM and UEFI state. Its value is the VM's name. */
 #define DC_WS_LABEL_STATE_OF "persistent-state-for"
 
-/* spec.source.kind of a WorkloadSnapshot. False: none of the kinds that the CRD allows. */
+/* Parses the kind in a WorkloadSnapshot's spec.source. Returns false if it is unsupported. */
 bool dc_ws_kind(const json_t *source, enum dc_kube_kind *ret);
 #define DC_WS_SOURCE_SIZE 320
-/* For people: "StatefulSet db", or "the selector". */
+/* Describes the source for messages, as in "StatefulSet db" or "the selector". */
 const char *dc_ws_source_text(const json_t *source, char ret[DC_WS_SOURCE_SIZE]);
 
-#define DC_WS_SELECTOR_SIZE 65536 /* more than the CRD allows */
-/* A LabelSelector as a query has it, "app=db,tier in (a,b)"; nothing selects all. False: out of memory. */
+#define DC_WS_SELECTOR_SIZE 65536 /* Larger than any selector that the CRD allows. */
+/*
+ * Formats a LabelSelector as a query string, such as "app=db,tier in (a,b)". An empty string
+ * selects everything. Returns false if out of memory.
+ */
 bool dc_ws_selector_text(const json_t *selector, struct dc_buf *ret);
 
-/* Both owned. */
+/* A workload's volumes. The struct owns both arrays. */
 struct dc_ws_volumes {
-    json_t *claims;   /* their names, each once; some may not exist                       */
-    json_t *excluded; /* [{"name", "reason", "message"}]: volumes that cannot be claims   */
+    json_t *claims; /* Unique PVC names. Some of the PVCs may not exist. */
+    /* {"name", "reason", "message"} for each volume that cannot be snapshotted. */
+    json_t *excluded;
 };
 /*
- * source: of the WorkloadSnapshot; workload: the object that it names, NULL for a selector; claims: those of the
- * namespace, or those that are selected. False: out of memory, and nothing is owned.
+ * Lists the volumes of a WorkloadSnapshot's spec.source. `workload` is the object that it
+ * references, or NULL for a selector. `claims` has the namespace's PVCs, or the selected ones.
+ * Returns false if out of memory, with nothing to free.
  */
 bool dc_ws_find_volumes(const json_t *source, const json_t *workload, const json_t *claims,
                         struct dc_ws_volumes *ret);
 void dc_ws_volumes_done(struct dc_ws_volumes *v);
 
 /*
- * The dataSourceRef that the claim's manifest may have, and that cannot be changed. NULL: it has
- * none, or it is the claim of a DataVolume.
+ * Returns the PVC's immutable dataSourceRef, which the user's manifest may also contain.
+ * Returns NULL if it has none or belongs to a DataVolume.
  */
 json_t *dc_ws_declared_source(const json_t *claim);
 
-/* Whether a pod that is running, or about to, uses a claim with this name. */
+/* Returns true if the pod uses the named PVC and has not finished. */
 bool dc_ws_pod_uses(const json_t *pod, const char *claim);
 
-/* Pods without those in which this machine runs: it is not frozen through them. machine NULL: all. NULL: out of memory. */
+/*
+ * Returns a new array of the pods without the VM's launcher pods and any hotplug pods, since a
+ * VM is not frozen through pod hooks. Keeps all pods if `machine` is NULL. Returns NULL if out
+ * of memory.
+ */
 json_t *dc_ws_pods_beside(const json_t *pods, const json_t *machine);
 
 /* --- Secrets, ConfigMaps and ServiceAccounts --- */
@@ -50,32 +63,36 @@ json_t *dc_ws_pods_beside(const json_t *pods, const json_t *machine);
 #define DC_WS_REFERENCES 256
 
 /*
- * Only names are recorded: a Secret in a status could be read by all who may see snapshots.
- * Of the pods that a workload names or is, or of a virtual machine: [{"kind", "name"}], each once, without those that are
- * optional. At most DC_WS_REFERENCES. NULL: out of memory.
+ * Lists the non-optional Secrets, ConfigMaps and ServiceAccounts that a workload references, as
+ * at most DC_WS_REFERENCES unique {"kind", "name"} objects. Returns NULL if out of memory.
+ * Contents are omitted, because anyone who can read the snapshot would see them.
  */
 json_t *dc_ws_find_references(const json_t *workload);
-/* With the optional ones, which have "optional": true. */
+/* Like dc_ws_find_references(), but includes optional references, with "optional": true. */
 json_t *dc_ws_find_all_references(const json_t *workload);
-/* Add those that a ServiceAccount gives its pods. False: out of memory. */
+/* Adds a ServiceAccount's imagePullSecrets to `references`. Returns false if out of memory. */
 bool dc_ws_add_pull_secrets(json_t *references, const json_t *account);
 
-/* --- The instance type and the preference of a virtual machine --- */
+/* --- A VM's instance type and preference --- */
 
 /*
- * KubeVirt runs a machine by copies of both, in ControllerRevisions that are deleted with the machine. The originals may
- * have changed since, or be gone, so the copies are recorded.
+ * KubeVirt copies a VM's instance type and preference into ControllerRevisions, which are
+ * deleted with the VM. The snapshot records these copies, because the originals may have
+ * changed or been deleted.
  */
 
-/* The members of a machine's spec that name them: "instancetype", "preference". */
+/* The matchers are the VM spec fields "instancetype" and "preference". */
 #define DC_WS_MATCHERS 2
 const char *dc_ws_matcher(size_t i);
 
-/* The ControllerRevision by which the machine runs; NULL: none. Borrowed. */
+/*
+ * Returns the name of the ControllerRevision that the VM uses for this matcher (borrowed), or
+ * NULL.
+ */
 const char *dc_ws_revision_name(const json_t *machine, const char *matcher);
 
 /*
- * Record them in status.revisions, or say in an indication that one could not be. found: ControllerRevisions by their
- * names. False: out of memory.
+ * Records the VM's ControllerRevisions in status.revisions, and adds an indication if one is
+ * missing. `found` maps names to ControllerRevisions. Returns false if out of memory.
  */
 bool dc_ws_add_revisions(json_t *status, const json_t *machine, const json_t *found);

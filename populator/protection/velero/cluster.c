@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * velero/cluster.c - see cluster.h.
+ * velero/cluster.c - a minimal API client that opens one connection per request.
  *
- * Two small lists are read, each over a connection of its own. The program is linked statically, which rules out
- * populator/kube with its libcurl.
+ * The plugin is statically linked, so it cannot use populator/kube, which needs libcurl.
  */
 #include "velero/cluster.h"
 
@@ -20,9 +19,9 @@
 #include "base/text/buf.h"
 
 #define TIMEOUT_S 10
-#define ANSWER_MAX \
-    (4u << 20) /* a claim has one PodVolumeBackup, of 2 KiB, for each backup that is kept */
-#define TOKEN_MAX 65536
+/* Ample: a PVC has one PodVolumeBackup of about 2 KiB per retained backup. */
+#define ANSWER_MAX (4u << 20)
+#define TOKEN_MAX  65536
 
 static void free_context_at(SSL_CTX **ctx)
 {
@@ -47,7 +46,7 @@ struct dc_velero_account dc_velero_account_of_pod(void)
 
 /* --- One request --- */
 
-/* OpenSSL's own words, and an empty queue for the next one. */
+/* Fails with OpenSSL's error text, and clears its error queue. */
 static int fail_tls(struct dc_err *err, const struct dc_velero_account *a, const char *what)
 {
     const char *reason = ERR_reason_error_string(ERR_peek_last_error());
@@ -91,14 +90,14 @@ static int connect_to(const struct dc_velero_account *a, SSL_CTX *ctx, BIO **ret
     if (BIO_do_connect_retry(bio, TIMEOUT_S, -1) != 1)
         return fail_tls(err, a, "connect to");
     int fd = (int)BIO_get_fd(bio, NULL);
-    (void)BIO_socket_nbio(fd, 0); /* the time limit of the connection has changed that */
+    (void)BIO_socket_nbio(fd, 0); /* BIO_do_connect_retry() made the socket non-blocking. */
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
     *ret = dc_steal(bio);
     return 0;
 }
 
-/* In a pod it is a symbolic link. */
+/* Follows symbolic links, because a pod's token file is one. */
 static int read_token(const struct dc_velero_account *a, char **ret, struct dc_err *err)
 {
     dc_autofree char *path = dc_asprintf("%s/token", a->dir);
@@ -112,7 +111,7 @@ static int read_token(const struct dc_velero_account *a, char **ret, struct dc_e
     return 0;
 }
 
-/* To HTTP/1.0 a server answers without chunks, and closes the connection at the end. */
+/* Uses HTTP/1.0, so the response is not chunked and ends when the connection closes. */
 static int exchange(const struct dc_velero_account *a, BIO *bio, const char *path,
                     struct dc_buf *answer, struct dc_err *err)
 {
@@ -154,7 +153,7 @@ static int read_list(const struct dc_velero_account *a, const char *path, json_t
     return dc_json_parse(body, answer.len - (size_t)(body - answer.data), ret, err);
 }
 
-/* --- What is asked --- */
+/* --- Queries --- */
 
 bool dc_velero_has_files(const json_t *list, const char *backup)
 {
@@ -176,7 +175,9 @@ bool dc_velero_has_volume(const json_t *list)
     return volume && !goes && !dc_json_is_deleting(volume);
 }
 
-/* A path of four parts, of which the second and the last are foreign. */
+/*
+ * Lists the path formed by the four strings. `ns` and `value` are untrusted, and are escaped.
+ */
 static int read_selected(const struct dc_velero_account *a, const char *before, const char *ns,
                          const char *between, const char *value, json_t **ret,
                          struct dc_err *err)
@@ -209,7 +210,7 @@ int dc_velero_read_claim(const struct dc_velero_account *account, const json_t *
                       dc_json_text_or_empty(claim, "metadata.name"), &list, err) != 0)
         return -1;
     *ret = json_incref(json_array_get(json_object_get(list, "items"), 0));
-    if (*ret) /* items of a list do not say what they are */
+    if (*ret) /* List items have no `kind` field. */
         (void)json_object_set_new(*ret, "kind", json_string("PersistentVolumeClaim"));
     return 0;
 }

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* velero/cluster.h - what only the cluster tells of a restored claim's data. Any thread; blocks for seconds at most. */
+/*
+ * velero/cluster.h - asks the API server about a PVC's data. These functions are thread-safe
+ * and blocking, with timeouts.
+ */
 #pragma once
 #include <stdbool.h>
 
@@ -7,27 +10,33 @@
 #include "decant/err.h"
 #include "velero/restore.h"
 
-/* Where the API server is and who asks: Velero's own account, as each pod has it. */
+/* The API server's address, and the credentials of Velero's ServiceAccount. */
 struct dc_velero_account {
     const char *host, *port;
-    const char *dir; /* with the files token and ca.crt */
+    const char *dir; /* The directory with the files `token` and `ca.crt`. */
 };
-/* By the environment of a pod. $DECANT_VELERO_ACCOUNT names the folder where Velero runs outside of the cluster. */
+/*
+ * Returns the in-cluster configuration. If Velero runs outside the cluster,
+ * $DECANT_VELERO_ACCOUNT sets the credentials directory.
+ */
 struct dc_velero_account dc_velero_account_of_pod(void);
 
-/* FILES, VOLUME or NO_DATA. On failure the data are UNKNOWN. */
+/*
+ * Finds where a restored PVC's data comes from: DC_VELERO_FILES, DC_VELERO_VOLUME or
+ * DC_VELERO_NO_DATA. On failure, *ret is unchanged.
+ */
 int dc_velero_ask_cluster(const struct dc_velero_account *account, const json_t *from_backup,
                           const json_t *restore, enum dc_velero_data *ret, struct dc_err *err);
 
-/* The claim as it is in the cluster. *ret NULL: it is gone. */
+/* Reads the live PVC. *ret is NULL if it does not exist. */
 int dc_velero_read_claim(const struct dc_velero_account *account, const json_t *claim,
                          json_t **ret, struct dc_err *err);
 
-/* The PersistentVolume that the claim names. *ret NULL: there is none. */
+/* Reads the PV that the PVC references. *ret is NULL if it does not exist. */
 int dc_velero_read_volume(const struct dc_velero_account *account, const json_t *claim,
                           json_t **ret, struct dc_err *err);
 
-/* Whether one of Velero's PodVolumeBackups belongs to this backup. */
+/* Returns true if a PodVolumeBackup in the list belongs to this backup. */
 bool dc_velero_has_files(const json_t *list, const char *backup);
-/* Whether there is a PersistentVolume that is not about to be deleted. */
+/* Returns true if the list has a PV that is not about to be deleted. */
 bool dc_velero_has_volume(const json_t *list);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * velero/main.c - decant-velero: a plugin that Velero starts, and its own installer.
+ * velero/main.c - decant-velero, a Velero plugin that can also install itself.
  *
- * Velero runs each program in its plugin directory, with its own options, and reads one line on standard output:
- * where the plugin listens. This is the protocol of hashicorp/go-plugin (docs/guide-plugin-write-non-go.md). It starts
- * the program again whenever it needs it, and ends it by a call.
+ * Velero runs each program in its plugin directory, passing its own options, and reads the
+ * plugin's address from standard output. It starts the program on demand and stops it with an
+ * RPC. This is the protocol of hashicorp/go-plugin (docs/guide-plugin-write-non-go.md).
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -20,19 +20,19 @@
 #include "decant/log.h"
 #include "velero/service.h"
 
-#define WORKERS 16 /* Velero backs up several objects at once */
+#define WORKERS 16 /* Velero backs up several objects at once. */
 #define QUEUE   256
-#define MAX_REQUEST \
-    (8u << 20)        /* an object twice, of at most 1.5 MiB in the cluster, and the restore */
-#define GRACE_MS 1000 /* Velero kills the process after two seconds */
+/* A request has two copies of an object of up to 1.5 MiB, plus the Restore. */
+#define MAX_REQUEST (8u << 20)
+#define GRACE_MS    1000 /* Velero kills the process after two seconds. */
 
 /* --- Log --- */
 
-/* go-plugin takes JSON with the keys of hclog; of other lines it does not see the level. */
+/* go-plugin recognises log levels only in hclog's JSON format. */
 static void write_hclog_line(void *arg, enum dc_log_level level, const char *text, size_t len)
 {
     static const char *const levels[] = {"debug", "info", "warn", "error"};
-    const char *message = strstr(text, " room="); /* Velero adds time and level itself */
+    const char *message = strstr(text, " room="); /* Velero adds the time and level itself. */
 
     (void)arg;
     message = message ? message + 1 : text;
@@ -47,7 +47,9 @@ static void write_hclog_line(void *arg, enum dc_log_level level, const char *tex
     }
 }
 
-/* Of Velero's own options this one is of use here: "--log-level debug" or "--log-level=debug". */
+/*
+ * Applies Velero's "--log-level debug" or "--log-level=debug", and ignores its other options.
+ */
 static void take_log_level(char **argv)
 {
     static const char option[] = "--log-level";
@@ -72,7 +74,10 @@ static void stop_process(void)
     (void)kill(getpid(), SIGTERM);
 }
 
-/* Velero's console sends SIGINT to all its processes; the plugin ends when Velero says so. */
+/*
+ * Ignores SIGINT, which a terminal sends to all of Velero's processes. Velero decides when the
+ * plugin stops.
+ */
 static void wait_for_end(const sigset_t *stop)
 {
     int sig = 0;
@@ -96,9 +101,15 @@ static int serve_on(const char *endpoint, struct dc_velero_plugin *plugin, const
     dc_velero_services(plugin, services);
     if (dc_rpc_server_start(&config, &server, err) != 0)
         return -1;
-    /* Versions of go-plugin and of Velero's plugins, where, how, and no certificate. */
+    /*
+     * The handshake: go-plugin version, Velero plugin version, network, address, protocol, and
+     * no certificate.
+     */
     (void)printf("1|2|unix|%s|grpc|\n", endpoint + strlen("unix://"));
-    /* Left open until the end, it may be closed under go-plugin's reader, which is an error in the log of a backup. */
+    /*
+     * Close stdout early. Closing it at exit can race with go-plugin's reader, which logs an
+     * error in the backup.
+     */
     if (!freopen("/dev/null", "w", stdout))
         dc_debug("velero", "standard output is closed");
     wait_for_end(stop);
@@ -181,7 +192,10 @@ int main(int argc, char **argv)
         .summary = "Plugin for Velero, which starts it to back up and restore populated PVCs",
         .opts = opts};
 
-    /* Velero's own options follow then, of any version. */
+    /*
+     * When Velero starts us, the arguments are its own and vary by version, so do not parse
+     * them.
+     */
     if (cookie && strcmp(cookie, "hello") == 0)
         return run_plugin(argv);
     enum dc_opts_answer answer = dc_opts_parse(&program, argc, argv);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* velero/related.c - see related.h. Field names: deploy/crds. */
+/*
+ * velero/related.c - finds the objects that a PVC, DataVolume or source depends on. Field names
+ * are defined in deploy/crds.
+ */
 #include "velero/related.h"
 
 #include <string.h>
@@ -23,13 +26,13 @@ static const char *ns_of(const json_t *object)
     return dc_json_text_or_empty(object, "metadata.namespace");
 }
 
-/* --- Claims --- */
+/* --- PVCs --- */
 
 bool dc_velero_is_passing_source(const char *name)
 {
     const size_t prefix = strlen(DC_DATAVOLUME_SOURCE_PREFIX), uid = 36;
 
-    /* People may call an Import "datavolume-fedora". */
+    /* Require a UID, because a user may name an Import "datavolume-fedora". */
     return strncmp(name, DC_DATAVOLUME_SOURCE_PREFIX, prefix) == 0 &&
            strlen(name + prefix) == uid && strspn(name + prefix, "0123456789abcdef-") == uid;
 }
@@ -38,7 +41,7 @@ const char *dc_velero_datavolume_of(const json_t *claim)
 {
     const char *name = dc_json_str(dc_find_owner(claim, "DataVolume"), "name");
 
-    /* One of another name would never create this claim. */
+    /* A DataVolume with a different name would never recreate this PVC. */
     return name && dc_json_text_is(claim, "metadata.name", name) ? name : NULL;
 }
 
@@ -88,7 +91,7 @@ static bool add_of_sources(const json_t *spec, const char *ns, json_t *list)
     const json_t *source, *name;
     size_t i;
 
-    /* Each member is a source, or a setting, which has none of these fields. */
+    /* Visit every spec field. Those that are not sources have none of these references. */
     json_object_foreach ((json_t *)spec, kind, source) {
         if (!add_object(list, "", "secrets", ns, dc_json_str(source, "secretRef")) ||
             !add_object(list, "", "serviceaccounts", ns,

@@ -1,19 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
-/* velero/related.h - which other objects belong to an object in a backup. Pure functions. */
+/*
+ * velero/related.h - pure functions that find the objects to back up together with an object.
+ */
 #pragma once
 #include <stdbool.h>
 
 #include "base/text/json.h"
 
 /*
- * {"group","resource","namespace","name"} of each object without which this one cannot be filled or used again: a
- * claim's source, a source's Secrets. Empty for objects that are not Decant's. NULL: out of memory.
+ * Lists the objects needed to populate or use this one, such as a PVC's source or an Import's
+ * Secrets, as {"group", "resource", "namespace", "name"}. The array is empty for objects
+ * unrelated to Decant. Returns NULL if out of memory.
  */
 json_t *dc_velero_related(const json_t *object);
-/* The claim's dataSourceRef in that form. NULL: it names no source of Decant, or out of memory. */
+/*
+ * Returns a PVC's dataSourceRef as {"group", "resource", "namespace", "name"}, or NULL if it is
+ * not a Decant source or if out of memory.
+ */
 json_t *dc_velero_source_of(const json_t *claim);
 
-/* Whether it is one of the sources that exist only until the claim of a DataVolume is filled. */
+/*
+ * Returns true for the name of a temporary source that exists only while a DataVolume is being
+ * populated.
+ */
 bool dc_velero_is_passing_source(const char *name);
-/* The name of the DataVolume that owns the claim; NULL: none does. Borrowed. */
+/* Returns the name of the DataVolume that owns the PVC (borrowed), or NULL. */
 const char *dc_velero_datavolume_of(const json_t *claim);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* velero/restore.c - see restore.h. */
+/*
+ * velero/restore.c - adjusts PVCs and DataVolumes for a Velero restore, and skips one-time
+ * objects.
+ */
 #include "velero/restore.h"
 
 #include <string.h>
@@ -9,17 +12,20 @@
 #include "runtime/names.h"
 #include "velero/related.h"
 
-/* On the selector of a claim whose volume the data mover creates: pkg/apis/velero/v1/labels_annotations.go. */
+/*
+ * The selector label of a PVC whose PV the data mover creates. See Velero's
+ * pkg/apis/velero/v1/labels_annotations.go.
+ */
 #define MOVED_LABEL "velero.io/dynamic-pv-restore"
-/* By this annotation a DataVolume knows a claim that was restored for it. */
+/* This annotation makes a DataVolume adopt a restored PVC. */
 #define POPULATED_FOR "cdi.kubevirt.io/storage.populatedFor"
 
-/* On a claim in a backup: its dataSourceRef, as JSON. */
+/* The annotation that saves a backed-up PVC's dataSourceRef as JSON. */
 #define SOURCE_NOTE DC_PREFIX "source-in-backup"
-/* ... "true": its volume was not filled from that. */
+/* The annotation on a backed-up PVC whose PV was not populated from its source. */
 #define UNFILLED_NOTE DC_PREFIX "unfilled-in-backup"
 
-/* --- Claims --- */
+/* --- PVCs --- */
 
 bool dc_velero_lacks_source(const json_t *claim)
 {
@@ -118,7 +124,10 @@ struct dc_velero_plan dc_velero_plan_claim(const json_t *from_backup, enum dc_ve
         DC_VELERO_FILL, "its data is not in the backup: it is filled from its source again"};
 }
 
-/* Velero writes managedFields as they were, and Decant sees there what the API server has dropped of a source. */
+/*
+ * Velero restores managedFields. A leftover entry would make Decant think that the API server
+ * had dropped the PVC's source.
+ */
 static void forget_owners_of(json_t *claim, const char *field)
 {
     json_t *entry;
@@ -139,7 +148,10 @@ static void drop_source(json_t *claim)
     forget_owners_of(claim, "f:dataSourceRef");
 }
 
-/* Velero removes it where volumes are not to be restored. The API server fills in dataSource itself. */
+/*
+ * Restores dataSourceRef, which Velero removes if it does not restore volumes. The API server
+ * fills in dataSource.
+ */
 static bool put_source(json_t *claim, const json_t *from_backup)
 {
     json_t *spec = json_object_get(claim, "spec");
@@ -149,7 +161,10 @@ static bool put_source(json_t *claim, const json_t *from_backup)
                            dc_json_at(from_backup, "spec.dataSourceRef")) == 0;
 }
 
-/* One of ours would keep the object from being deleted where Decant is not installed. Whether it had it. */
+/*
+ * Removes a finalizer of ours, which would block deletion in a cluster without Decant. Returns
+ * true if it was present.
+ */
 static bool drop_finalizer(json_t *object, const char *finalizer)
 {
     json_t *list = dc_json_at(object, "metadata.finalizers");
@@ -183,7 +198,7 @@ bool dc_velero_change_claim(json_t *claim, const json_t *from_backup,
 
 /* --- Other objects --- */
 
-/* Decant has written its status, not CDI. */
+/* Returns true if Decant rather than CDI has managed the DataVolume. */
 static bool is_served_by_decant(const json_t *datavolume)
 {
     return dc_json_find(dc_json_at(datavolume, "metadata.managedFields"), "manager",

@@ -1,66 +1,78 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * velero/restore.h - what becomes of an object that Velero restores. Pure functions.
+ * velero/restore.h - pure functions that decide how Velero restores an object.
  *
- * A claim whose data are in the backup must not name the source that it was filled from: it would be filled from there
- * once more, or wait for a source that is gone. One whose data are not there has to, or it stays empty.
+ * A PVC whose data is in the backup must not reference its original source, or it would be
+ * populated again or wait for a deleted source. A PVC whose data is not in the backup must
+ * reference it, or it would stay empty.
  */
 #pragma once
 #include <stdbool.h>
 
 #include "base/text/json.h"
 
-/* What a restored claim has its data from. */
+/* Where a restored PVC's data comes from. */
 enum dc_velero_data {
-    DC_VELERO_NO_DATA,  /* they are not in the backup, or not to be restored            */
-    DC_VELERO_SNAPSHOT, /* Velero has put a VolumeSnapshot in the place of the source   */
-    DC_VELERO_MOVED,    /* Velero's data mover fills a volume, and the claim waits for it */
-    DC_VELERO_FILES,    /* Velero copies the files when a pod mounts the volume         */
-    DC_VELERO_VOLUME,   /* the PersistentVolume that the claim names is there           */
-    DC_VELERO_UNKNOWN,  /* the cluster does not tell                                    */
+    DC_VELERO_NO_DATA,  /* The data is not in the backup, or is not to be restored. */
+    DC_VELERO_SNAPSHOT, /* Velero has replaced the source with a VolumeSnapshot. */
+    DC_VELERO_MOVED,    /* Velero's data mover populates a PV for the PVC. */
+    DC_VELERO_FILES,    /* Velero copies the files when a pod mounts the volume. */
+    DC_VELERO_VOLUME,   /* The PVC's PV exists. */
+    DC_VELERO_UNKNOWN,  /* The origin of the data could not be determined. */
 };
 
 enum dc_velero_verdict {
-    DC_VELERO_LEAVE,          /* restore it as Velero has it                             */
-    DC_VELERO_FILL,           /* with its source and a new volume: Decant fills it again */
-    DC_VELERO_KEEP,           /* with its source and its volume, if Velero keeps that    */
-    DC_VELERO_WITHOUT_SOURCE, /* with a volume that others fill                          */
-    DC_VELERO_SKIP,           /* do not restore it                                       */
+    DC_VELERO_LEAVE,          /* Keep Velero's choice of source and volume. */
+    DC_VELERO_FILL,           /* Populate a new volume from the original source. */
+    DC_VELERO_KEEP,           /* Keep the original source, and the PV if Velero does. */
+    DC_VELERO_WITHOUT_SOURCE, /* Remove the source, because Velero supplies the data. */
+    DC_VELERO_SKIP,           /* Do not restore the object. */
 };
 
 struct dc_velero_plan {
     enum dc_velero_verdict verdict;
-    const char *why; /* for the log; static */
+    const char *why; /* A static string for the log. */
 };
 
 /*
- * Velero takes the source out of a Bound claim before other plugins see it. Whether this one may have had one; then what
- * live, the claim in the cluster, names is noted on the claim for the restore. False: out of memory.
+ * Velero removes a bound PVC's dataSourceRef before other plugins see it. The first function
+ * detects that. The second saves the `live` PVC's dataSourceRef in an annotation for the
+ * restore, and returns false if out of memory.
  */
 bool dc_velero_lacks_source(const json_t *claim);
 bool dc_velero_note_source(json_t *claim, const json_t *live);
-/* The claim is Bound to a volume that was not filled. It is restored as it is, but not as the disk of a DataVolume. */
+/*
+ * Annotates a PVC that is bound to an unpopulated PV, so that no DataVolume adopts it after a
+ * restore.
+ */
 bool dc_velero_note_unfilled(json_t *claim);
-/* Put what was noted where it was, in from_backup, and remove the notes from the claim. */
+/*
+ * Puts the saved dataSourceRef back into `from_backup`, and removes the plugin's annotations
+ * from `claim`.
+ */
 void dc_velero_recall_source(json_t *claim, json_t *from_backup);
 
-/* Whether Decant has filled the claim, or was to do so. from_backup: as it was in the backup. */
+/* Returns true if the backed-up object is a PVC with a Decant data source. */
 bool dc_velero_is_ours(const json_t *from_backup);
-/* What the claim itself says of its data; UNKNOWN: only the cluster knows. claim: as Velero has it by now. */
+/*
+ * Determines the data's origin from the PVC alone; DC_VELERO_UNKNOWN means that the cluster
+ * must be asked. `claim` includes Velero's changes so far.
+ */
 enum dc_velero_data dc_velero_data_of(const json_t *claim, const json_t *from_backup);
 
-/* Of a claim that is ours. */
+/* Decides how to restore a PVC that has a Decant data source. */
 struct dc_velero_plan dc_velero_plan_claim(const json_t *from_backup, enum dc_velero_data data);
-/* Of any other object. */
+/* Decides how to restore any other object. */
 struct dc_velero_plan dc_velero_plan_object(const json_t *from_backup);
 
 /*
- * A DataVolume that was restored before, or that KubeVirt's plugin has backed up, waits for its claim to be restored as
- * well. One that Decant serves fills a new claim if there is none. Our finalizer is left out, as CDI may serve the
- * kind where it is restored. Whether it was changed.
+ * Prepares a DataVolume for a restore, and returns true if it changed. Removes our finalizer,
+ * since CDI may manage the target cluster. If Decant managed the DataVolume, also removes
+ * prePopulated (set by earlier restores or KubeVirt's plugin), so that it recreates a missing
+ * PVC instead of waiting.
  */
 bool dc_velero_change_datavolume(json_t *datavolume);
 
-/* Change the claim as planned. False: out of memory. */
+/* Changes the PVC according to the verdict. Returns false if out of memory. */
 bool dc_velero_change_claim(json_t *claim, const json_t *from_backup,
                             enum dc_velero_verdict verdict);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * velero/service.c - see service.h.
+ * velero/service.c - the plugin's backup, item block and restore actions.
  *
- * Velero asks each action once to which resources it applies, and then with each such object. Actions of other
- * plugins see what is answered, so an object that is not Decant's goes back as it has come.
+ * Velero asks each action which resources it applies to, and then calls it for each such
+ * object. Other plugins see the result, so objects unrelated to Decant are returned unchanged.
  */
 #include "velero/service.h"
 
@@ -23,12 +23,15 @@
 
 #define SERVING GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING
 
-/* --- Which actions there are --- */
+/* --- The list of actions --- */
 
 static const char *const with_related[] = {
     "persistentvolumeclaims", "datavolumes.cdi.kubevirt.io",
     "imports.populator.cdi.kubevirt.io", "clones.populator.cdi.kubevirt.io"};
-/* Pods stand still while a block is backed up: what a claim is cloned from need not be part of it. */
+/*
+ * Pods stay frozen while an item block is backed up, so a Clone's source is left out of the
+ * block.
+ */
 static const char *const in_one_block[] = {"persistentvolumeclaims",
                                            "datavolumes.cdi.kubevirt.io",
                                            "imports.populator.cdi.kubevirt.io"};
@@ -124,7 +127,7 @@ static int add_identifier(const json_t *object, Generated__ResourceIdentifier **
     return dc_msg_text(&(*ret)->name, dc_json_str(object, "name"), err);
 }
 
-/* list: of dc_velero_related(); NULL: there was no memory for it. */
+/* Converts the result of dc_velero_related() to protobuf. A NULL list means out of memory. */
 static int put_identifiers(const json_t *list, size_t *n, Generated__ResourceIdentifier ***ret,
                            struct dc_err *err)
 {
@@ -164,7 +167,10 @@ static int backup_applies_to(void *service, struct dc_rpc_call *call,
     return select_resources(with_related, DC_LEN(with_related), &r->resourceselector, err);
 }
 
-/* *ret: the claim as it is in the cluster, if its source was taken out of object, which is noted there. */
+/*
+ * If Velero removed the PVC's source, reads the live PVC into *ret, and saves a Decant source
+ * in an annotation on `object`.
+ */
 static int find_source(const struct dc_velero_plugin *p, json_t *object, json_t **ret,
                        struct dc_err *err)
 {
@@ -181,7 +187,10 @@ static int find_source(const struct dc_velero_plugin *p, json_t *object, json_t 
     return 0;
 }
 
-/* Bound does not tell. Where the cluster cannot be asked, the claim is backed up all the same. */
+/*
+ * Returns true if the PVC is bound to a PV that was not populated. If the PV cannot be read,
+ * the backup continues.
+ */
 static bool is_unfilled(const struct dc_velero_plugin *p, const json_t *claim)
 {
     dc_autojson json_t *volume = NULL;
@@ -261,7 +270,10 @@ static int restore_applies_to(void *service, struct dc_rpc_call *call,
     return select_resources(restored, DC_LEN(restored), &r->resourceselector, err);
 }
 
-/* Where the cluster cannot be asked, the claim is restored all the same: with its source it can be filled. */
+/*
+ * If the API server cannot be asked, the PVC is restored with its source, so that it can still
+ * be populated.
+ */
 static struct dc_velero_plan plan_claim(const struct dc_velero_plugin *p, const json_t *claim,
                                         const json_t *from_backup, const json_t *restore)
 {
@@ -320,14 +332,17 @@ static int restore_object(void *service, struct dc_rpc_call *call, const Protobu
     if (!r->skiprestore)
         return copy_bytes(q->item.data, q->item.len, &r->item, err);
     log_object(DC_LOG_INFO, "not restored", from_backup, plan.why);
-    /* Velero wants an object all the same, and a WorkloadSnapshot may be larger than an answer. */
+    /*
+     * Velero needs an object even when skipping it. Drop the spec, because a WorkloadSnapshot
+     * may exceed the response limit.
+     */
     (void)json_object_del(object, "spec");
     return put_object(object, &r->item, err);
 }
 
 /* --- The plugin itself --- */
 
-/* go-plugin asks for the service "plugin", which is none of ours. */
+/* Reports SERVING for any service name, because go-plugin asks about one called "plugin". */
 static int check_health(void *service, struct dc_rpc_call *call, const ProtobufCMessage *req,
                         ProtobufCMessage *reply, struct dc_err *err)
 {

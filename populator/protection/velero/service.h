@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-/* velero/service.h - the gRPC services by which Velero uses the plugin. */
+/* velero/service.h - the gRPC services through which Velero calls the plugin. */
 #pragma once
 #include "rpc/rpc.h"
 #include "velero/cluster.h"
 
 struct dc_velero_plugin {
-    const char *command; /* the path by which Velero has started the program */
+    const char *command; /* The path with which Velero started this program. */
     struct dc_velero_account account;
-    void (*stop)(void); /* Velero wants the program to end; called on a worker */
+    void (*stop)(void); /* Called on a worker thread when Velero asks the plugin to exit. */
 };
 
 #define DC_VELERO_SERVICES 6
-/* plugin outlives the server. */
+/* Fills in the service table. `plugin` must outlive the server. */
 void dc_velero_services(struct dc_velero_plugin *plugin,
                         struct dc_rpc_service ret[DC_VELERO_SERVICES]);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* vmexports/controller.c - give each VirtualMachineExport a VolumeExport. Field names: deploy/vmexport/virtualmachineexports.yaml. */
+/*
+ * vmexports/controller.c - creates a VolumeExport for each VirtualMachineExport. Field names
+ * are defined in deploy/vmexport/virtualmachineexports.yaml.
+ */
 #include "vmexports/controller.h"
 
 #include <stdio.h>
@@ -7,14 +10,14 @@
 #include "base/num.h"
 #include "runtime/names.h"
 
-/* On its VolumeExport. */
+/* The label on the VolumeExport that holds the VirtualMachineExport's UID. */
 #define LABEL_UID "protection.decant.dev/vmexport-uid"
 
 enum { STEP_CREATE = 1 };
 
 struct state {
-    char refusal
-        [512]; /* why the VolumeExport could not be created the last time; "": no reason is known */
+    /* The error from the last attempt to create the VolumeExport, or "". */
+    char refusal[512];
 };
 
 static json_t *make_export(const json_t *vmexport, const char *name)
@@ -33,7 +36,7 @@ static json_t *make_export(const json_t *vmexport, const char *name)
                : NULL;
 }
 
-/* The two kinds have these fields in common. */
+/* Copies the status fields that both kinds have. */
 static json_t *repeat_status(const json_t *export)
 {
     const json_t *status = json_object_get(export, "status");
@@ -46,7 +49,10 @@ static json_t *repeat_status(const json_t *export)
                      json_object_get(status, "conditions"));
 }
 
-/* Anybody can give a VolumeExport that name and label. Its spec cannot be edited. */
+/*
+ * Compares the immutable spec, because anybody can create a VolumeExport with the expected name
+ * and label.
+ */
 static bool is_foreign(const json_t *vmexport, const json_t *export)
 {
     static const char *const fields[] = {"spec.source.kind", "spec.source.name",
@@ -58,7 +64,7 @@ static bool is_foreign(const json_t *vmexport, const json_t *export)
     return dc_json_at(export, "spec.destination") != NULL;
 }
 
-/* A VolumeExport that somebody has deleted is not made again: its time would begin again. */
+/* A deleted VolumeExport is not recreated, because that would restart its TTL. */
 static bool is_over(const json_t *vmexport, const json_t *export)
 {
     return export ? dc_json_text_is(export, "status.phase", "Terminated")
@@ -79,7 +85,7 @@ static void reconcile_vmexport(struct dc_view *v, const json_t *vmexport, void *
     char name[sizeof "vmexport-" + DC_UID_SIZE];
 
     if (dc_json_is_deleting(vmexport))
-        return; /* Kubernetes deletes what it owns */
+        return; /* Garbage collection deletes the VolumeExport. */
     if (v->step == STEP_CREATE) {
         const struct dc_answer *a = v->answers;
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * vmexports/controller.h - KubeVirt's kind VirtualMachineExport, for `virtctl vmexport` on clusters where nobody else serves it.
+ * vmexports/controller.h - implements KubeVirt's VirtualMachineExport where KubeVirt does not,
+ * so that `virtctl vmexport` works.
  *
- * Each has a VolumeExport, which does the work, and repeats the status of that.
+ * Each VirtualMachineExport gets a VolumeExport that does the work, and mirrors its status.
  */
 #pragma once
 #include "runtime/frame/controller.h"
 
-extern const struct dc_controller dc_vmexports_controller; /* without settings */
+extern const struct dc_controller dc_vmexports_controller; /* Takes no settings. */
