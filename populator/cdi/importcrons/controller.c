@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * importcrons/controller.c - the controller of DataImportCrons: observe, plan, then the status and one action.
+ * importcrons/controller.c - the DataImportCron reconciler: it observes, plans, updates the
+ * status and takes one action.
  */
 #include "importcrons/controller.h"
 
@@ -13,30 +14,30 @@
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
 
-/* For the API server to create a poll. */
+/* How long a newly created poll Import may take to appear in the cache. */
 #define POLL_SEEN_MS 2000
-/* RBAC is not watched: a right that was lacking is asked for again after that time. */
+/* RBAC is not watched, so a missing permission is checked again after this time. */
 #define RIGHT_AGAIN_MS 30000
 
-/* The step of an outcome is its enum dc_ic_action, or this. */
+/* The view->step for a permission check. All other steps are values of enum dc_ic_action. */
 #define ASK_RIGHTS (-1)
 
 struct context {
     struct dc_family *outdated;
-    json_t *polls;      /* that were just begun: by their source, {"cron": UID, "ms"} */
-    uint64_t polled_ms; /* the latest of them */
+    json_t *polls;      /* Recently started polls, as {"cron": UID, "ms"}, keyed by source. */
+    uint64_t polled_ms; /* When the latest poll started. */
 };
 
 struct state {
     struct dc_ic_memory memory;
-    char image[254];  /* that the last request was about */
-    char warning[64]; /* reason of the last Event that warned; "": all is well since */
+    char image[254];  /* The image that the last request concerned. */
+    char warning[64]; /* The reason of the last warning event, or "" once it is resolved. */
     struct dc_series *outdated;
 };
 
-/* --- What came of the last outcome --- */
+/* --- Handling responses --- */
 
-/* What the users of images want to know. */
+/* Emits an event for a completed action that matters to users of the images. */
 static void announce_action(int action, const char *image, const json_t *answer,
                             struct dc_outcome *out)
 {
@@ -53,7 +54,10 @@ static void announce_action(int action, const char *image, const json_t *answer,
         dc_add_event(out, DC_KUBE_NORMAL, "ImageRemoved", "image %s: it is outdated", image);
 }
 
-/* Where the status gets the refusal of an action from. NULL: it is only logged. */
+/*
+ * Returns the buffer that stores this action's error for the status, or NULL if the error is
+ * only logged.
+ */
 static char *find_refusal(int action, struct dc_ic_memory *m)
 {
     if (action == DC_IC_START_POLL)
@@ -88,7 +92,7 @@ static void note_answer(const struct dc_view *v, struct state *state, struct dc_
     }
 }
 
-/* An answer holds for the one image that is created right after it. */
+/* The result of a permission check. It is valid only for the image created right after it. */
 enum right { RIGHT_UNKNOWN, RIGHT_GRANTED, RIGHT_LACKING };
 
 static enum right read_right(const struct dc_view *v, const json_t *cron)
@@ -109,7 +113,10 @@ static enum right read_right(const struct dc_view *v, const json_t *cron)
 
 /* --- Actions --- */
 
-/* Not while another cron has just asked for a poll of the same source, which this one can share when it is there. */
+/*
+ * Starts a poll, unless another DataImportCron has just started one for the same source that
+ * can be shared.
+ */
 static void start_poll(const struct dc_view *v, const struct dc_ic_observation *s,
                        struct dc_ic_memory *memory, struct dc_outcome *out)
 {
@@ -123,7 +130,7 @@ static void start_poll(const struct dc_view *v, const struct dc_ic_observation *
         dc_wake_in(out, POLL_SEEN_MS);
         return;
     }
-    /* Without memory the source is read twice. */
+    /* If this allocation fails, the source is merely polled twice. */
     (void)dc_json_put(c->polls, s->source,
                       json_pack("{ss sI}", "cron", v->key, "ms", (json_int_t)v->now_ms));
     c->polled_ms = v->now_ms;
@@ -131,7 +138,10 @@ static void start_poll(const struct dc_view *v, const struct dc_ic_observation *
     dc_create(out, DC_KUBE_IMPORT, dc_ic_poll_make(s->cron));
 }
 
-/* As a dry run, which is no progress: the back-off of an image that is refused goes on. */
+/*
+ * The reviews are sent as dry runs, so that their success does not reset the backoff for a
+ * rejected image.
+ */
 static void ask_rights(const json_t *cron, struct dc_outcome *out)
 {
     static const struct dc_kube_request review = {
@@ -166,7 +176,10 @@ static void create_image(const struct dc_view *v, const struct dc_ic_observation
     }
 }
 
-/* Only the version that was judged: somebody may have taken it over, or its label off, since. */
+/*
+ * Deletes only the observed resourceVersion, because somebody may have adopted or unlabelled
+ * the image since.
+ */
 static void delete_image(const json_t *cron, enum dc_kube_kind kind, const json_t *image,
                          struct dc_outcome *out)
 {
@@ -232,9 +245,9 @@ static void add_action(struct dc_view *v, const struct dc_ic_observation *s,
     }
 }
 
-/* --- One cron --- */
+/* --- The reconciler --- */
 
-/* Each reason once, until all is well again. */
+/* Emits a warning event only when its reason changes. */
 static void add_warning(const struct dc_ic_plan *plan, struct state *state,
                         struct dc_outcome *out)
 {
@@ -253,7 +266,7 @@ static void reconcile_cron(struct dc_view *v, const json_t *cron, void *memory,
     struct dc_ic_observation s;
     struct dc_ic_plan plan;
 
-    if (dc_json_is_deleting(cron)) /* Kubernetes deletes what it owns */
+    if (dc_json_is_deleting(cron)) /* Garbage collection deletes the owned objects. */
         return;
     if (v->n_answers > 0)
         note_answer(v, state, out);
@@ -270,11 +283,11 @@ static void reconcile_cron(struct dc_view *v, const json_t *cron, void *memory,
     dc_series_set(state->outdated, !plan.up_to_date.is);
     dc_set_status(out, dc_ic_status_make(&s.observed, &plan, cron, v->now));
     out->is_failing = plan.warning || s.observed.datasource.refusal;
-    /* A changed status brings another reconcile, so no warning is lost with a write that fails. */
+    /* Warn only once the status is stored, so that a failed update does not lose the event. */
     if (dc_status_is_stored(cron, out->status))
         add_warning(&plan, state, out);
     add_action(v, &s, &plan, state, out);
-    /* At least a second: what is due is so by whole seconds. */
+    /* Wait at least a second, since due times have that resolution. */
     if (plan.action == DC_IC_REST && plan.wake_s != DC_SCHEDULE_NEVER)
         dc_wake_in(out, (uint64_t)DC_MAX(plan.wake_s - s.observed.now_s, 1) * 1000);
 }
@@ -288,12 +301,15 @@ static void clear_state(void *context, void *memory)
         dc_series_set(state->outdated, 0);
 }
 
-/* --- The table --- */
+/* --- Controller definition --- */
 
 static int open_context(void *context, struct dc_work *work, const void *settings,
                         struct dc_err *err)
 {
-    /* As CDI has it, for its alerts and dashboards (pkg/monitoring/metrics/cdi-controller/dataimportcron.go). */
+    /*
+     * The same metric as CDI's, so its alerts and dashboards work
+     * (pkg/monitoring/metrics/cdi-controller/dataimportcron.go).
+     */
     static const struct dc_metric outdated = {
         .name = "kubevirt_cdi_dataimportcron_outdated",
         .help = "Whether a DataImportCron lacks the latest version of its source.",

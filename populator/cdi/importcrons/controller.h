@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * importcrons/controller.h - CDI's kind DataImportCron, on clusters where nobody else serves it.
+ * importcrons/controller.h - implements CDI's DataImportCron on clusters without CDI.
  *
- *     controller.c    the table, and the outcome of a plan
- *     observe.c       what there is of a cron, its poll and its DataSource
- *     images.c        which images it has, and who needs them
- *     plan.c          what happens next, and what the status says
- *     objects.c       polls, images, the DataSource and the status
+ *   controller.c   the controller's definition, and the requests for a plan
+ *   observe.c      observes a DataImportCron, its poll and its DataSource
+ *   images.c       finds its images and their users
+ *   plan.c         decides the next action and the conditions
+ *   objects.c      builds polls, images, the DataSource and the status
  */
 #pragma once
 #include "runtime/frame/controller.h"
 
-extern const struct dc_controller dc_importcrons_controller; /* without settings */
+extern const struct dc_controller dc_importcrons_controller; /* Takes no settings. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * importcrons/images.c - the images of a DataImportCron. What is deleted is chosen among those that this file calls its own
- * and not needed.
+ * importcrons/images.c - observes a DataImportCron's images. Only those that this file reports
+ * as owned and unused can be deleted.
  */
 #include "importcrons/images.h"
 
@@ -14,9 +14,9 @@
 #include "runtime/storage/storage_class.h"
 #include "runtime/storage/traits.h"
 
-/* --- Whose it is --- */
+/* --- Ownership --- */
 
-/* What follows "DATASOURCE-" in a name; NULL: it begins otherwise. */
+/* Returns the part of a name after "DATASOURCE-", or NULL if it lacks that prefix. */
 static const char *find_digits(const json_t *cron, const char *name)
 {
     const char *datasource = dc_json_text_or_empty(cron, "spec.managedDataSource");
@@ -26,7 +26,10 @@ static const char *find_digits(const json_t *cron, const char *name)
                                                                          : NULL;
 }
 
-/* Older snapshots, and images of CDI, do not note their digest. CDI takes the digits of a UID, with its dash. */
+/*
+ * CDI's images and older snapshots have no digest annotation. CDI may also use the start of a
+ * UID, including a dash, as the suffix.
+ */
 static bool has_image_name(const json_t *cron, const json_t *object, const char *class)
 {
     const char *name = dc_name(object);
@@ -35,7 +38,7 @@ static bool has_image_name(const json_t *cron, const json_t *object, const char 
     const char *given = dc_json_annotation(object, DC_NOTE_IMAGE_NAME);
     char plain[DC_IC_IMAGE_NAME_SIZE], of_class[DC_IC_IMAGE_NAME_SIZE];
 
-    if (given && strcmp(given, name) == 0) /* whatever DataSource the cron had then */
+    if (given && strcmp(given, name) == 0) /* Even if managedDataSource has changed. */
         return true;
     if (!digits || strspn(digits, "0123456789abcdef-") < DC_IC_DIGITS)
         return false;
@@ -43,12 +46,15 @@ static bool has_image_name(const json_t *cron, const json_t *object, const char 
     (void)dc_ic_image_name(cron, noted ? noted : digits, class, of_class);
     if (strcmp(name, plain) == 0 || strcmp(name, of_class) == 0)
         return true;
-    /* Without a claim it has no class, and nothing to lose. */
+    /*
+     * An unknown StorageClass means that there is no PVC, and so no data to lose. Accept any
+     * class suffix.
+     */
     return !class[0] && noted && strncmp(name, plain, strlen(plain)) == 0 &&
            strlen(name) == strlen(plain) + 1 + DC_IC_CLASS_DIGITS;
 }
 
-/* Such as a virtual machine, or a WorkloadSnapshot. */
+/* Returns true if something other than a DataImportCron, such as a VM, owns the object. */
 static bool has_other_owner(const json_t *object)
 {
     const json_t *owner;
@@ -60,7 +66,7 @@ static bool has_other_owner(const json_t *object)
     return false;
 }
 
-/* A restored one imports nothing, whatever its spec says. */
+/* A restored (prePopulated) DataVolume imports nothing, regardless of its spec. */
 static bool imports_source_of(const json_t *cron, const json_t *dv)
 {
     const char *member = dc_dv_import_member(dv);
@@ -99,7 +105,7 @@ bool dc_ic_is_own_image(const json_t *cron, const json_t *object, enum dc_kube_k
     return has_image_name(cron, object, class) || !may_be_copy(cron, object, kind);
 }
 
-/* --- How far it is --- */
+/* --- Progress --- */
 
 static enum dc_ic_obstacle find_obstacle(struct dc_view *v, const json_t *dv)
 {
@@ -108,7 +114,10 @@ static enum dc_ic_obstacle find_obstacle(struct dc_view *v, const json_t *dv)
 
     if (dc_json_find(dc_json_at(import, "status.conditions"), "reason", DC_VERSION_UNAVAILABLE))
         return DC_IC_SOURCE_CHANGED;
-    /* A clone that is under way can finish without its origin, so the DataVolume has to agree. */
+    /*
+     * A running clone can finish without its source, so also require the DataVolume to report
+     * the loss.
+     */
     if (origin && !dc_view_by_uid(v, DC_KUBE_SNAPSHOT, origin) &&
         !dc_view_by_uid(v, DC_KUBE_PVC, origin) &&
         dc_json_find(dc_json_at(dv, "status.conditions"), "reason", "CloneWithoutSource"))
@@ -196,7 +205,9 @@ static bool has_datavolume(const json_t *object)
     return dc_find_owner(object, "DataVolume") != NULL;
 }
 
-/* Kubernetes deletes the others with their DataVolume. */
+/*
+ * Returns the PVC only if no DataVolume owns it. An owned PVC is deleted with its DataVolume.
+ */
 static const json_t *find_lone_claim(struct dc_view *v, const char *ns, const char *name)
 {
     const json_t *claim = get_labelled(v, DC_KUBE_PVC, ns, name);
@@ -215,7 +226,10 @@ const json_t *dc_ic_find_image(struct dc_view *v, const char *ns, const char *na
     return is_snapshot ? snapshot : dv ? dv : find_lone_claim(v, ns, name);
 }
 
-/* Not of an earlier DataVolume of that name. Times are RFC 3339, UTC. */
+/*
+ * Returns true if the snapshot was taken of this DataVolume or PVC, rather than an earlier one
+ * of the same name.
+ */
 static bool is_taken_of(const json_t *snapshot, const json_t *dv)
 {
     const char *of = dc_json_str(snapshot, "spec.source.persistentVolumeClaimName");
@@ -260,7 +274,7 @@ bool dc_ic_observe_image(struct dc_view *v, const char *ns, const char *name,
         return false;
     if (kind == DC_KUBE_SNAPSHOT) {
         observe_snapshot(image, ret);
-        /* Only then does the snapshot stand for its data. */
+        /* The DataVolume counts only if it has the same data as the snapshot. */
         ret->has_claim = dv && !dc_json_is_deleting(dv) &&
                          (is_taken_of(snapshot, dv) || is_restored_from(dv, snapshot));
         ret->needs_claim = ret->has_claim && !is_restored_from(dv, snapshot) &&
@@ -273,7 +287,7 @@ bool dc_ic_observe_image(struct dc_view *v, const char *ns, const char *name,
     }
     observe_datavolume(v, image, ret);
     ret->has_snapshot = snapshot != NULL;
-    if (snapshot && ret->step == DC_IC_COMPLETE) /* the driver tries again by itself */
+    if (snapshot && ret->step == DC_IC_COMPLETE) /* The driver retries by itself. */
         ret->problem = dc_json_text_or_empty(snapshot, "status.error.message");
     return true;
 }
@@ -287,7 +301,7 @@ bool dc_ic_prefer_claim(struct dc_view *v, const char *ns, struct dc_ic_image *i
         return false;
     observe_datavolume(v, dv, &claim);
     claim.has_snapshot = true;
-    claim.used = image->used; /* the snapshot is what gets touched */
+    claim.used = image->used; /* The last-use annotation is updated on the snapshot. */
     if (claim.step == DC_IC_COMPLETE && !claim.deleting &&
         has_data_of_snapshot(dc_view_get(v, DC_KUBE_PVC, ns, image->name),
                              dc_view_get(v, DC_KUBE_SNAPSHOT, ns, image->name)))
@@ -295,7 +309,7 @@ bool dc_ic_prefer_claim(struct dc_view *v, const char *ns, struct dc_ic_image *i
     return true;
 }
 
-/* Of an image; "": not known. */
+/* Returns an image's StorageClass, or "" if unknown. */
 static const char *class_of(struct dc_view *v, const char *ns, const char *name)
 {
     const json_t *snapshot = get_labelled(v, DC_KUBE_SNAPSHOT, ns, name);
@@ -306,7 +320,10 @@ static const char *class_of(struct dc_view *v, const char *ns, const char *name)
     return class ? class : "";
 }
 
-/* When the default class changes, the image is imported again there. The one of the other class is used until then. */
+/*
+ * If the default StorageClass changes, the image gets a new name and is recreated there. The
+ * old one is used in the meantime.
+ */
 void dc_ic_choose_image_name(struct dc_view *v, const json_t *cron, const char *digest,
                              const char *class, char ret[DC_IC_IMAGE_NAME_SIZE])
 {
@@ -324,9 +341,12 @@ void dc_ic_choose_image_name(struct dc_view *v, const json_t *cron, const char *
         memcpy(ret, other, sizeof other);
 }
 
-/* --- Who needs one --- */
+/* --- Users of an image --- */
 
-/* Of a DataSource, or of a DataVolume that may not have its Clone yet. */
+/*
+ * Indexes a DataSource, or an unfinished DataVolume that may not have its Clone yet, by its
+ * source.
+ */
 static void add_source_key(const json_t *object, struct dc_keys *ret)
 {
     const struct dc_ds_ref ref =
@@ -341,11 +361,14 @@ static void add_source_key(const json_t *object, struct dc_keys *ret)
                           ref.name, key));
 }
 
-/* By the namespace and dc_source_key() of what they read. */
+/* Both are keyed by the source's namespace and dc_source_key(). */
 static const struct dc_index datavolumes = {DC_KUBE_DATAVOLUME, add_source_key};
 static const struct dc_index datasources = {DC_KUBE_DATASOURCE, add_source_key};
 
-/* By anybody but the cron's own DataSource. A claim may also name the image itself, for the CSI driver. */
+/*
+ * Returns true if anything but the managed DataSource references the image. That includes
+ * pending PVCs that the CSI driver clones directly.
+ */
 static bool is_needed(struct dc_view *v, const json_t *cron, const char *kind, const char *name)
 {
     const char *ns = dc_namespace(cron);
@@ -371,7 +394,7 @@ static bool is_image_needed(struct dc_view *v, const json_t *cron,
             is_needed(v, cron, "PersistentVolumeClaim", image->name));
 }
 
-/* --- All of them --- */
+/* --- Listing the images --- */
 
 size_t dc_ic_list_images(struct dc_view *v, const json_t *cron,
                          struct dc_ic_image ret[DC_IC_IMAGES])
@@ -390,7 +413,7 @@ size_t dc_ic_list_images(struct dc_view *v, const json_t *cron,
             enum dc_kube_kind kind;
             const json_t *image = dc_ic_find_image(v, ns, name, &kind);
 
-            /* Each name counts once, for the kind that stands for the image. */
+            /* Count each name once, under the kind that represents the image. */
             if (kind != kinds[k] ||
                 !dc_ic_is_own_image(cron, image, kind, class_of(v, ns, name)))
                 continue;

@@ -1,39 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
-/* importcrons/images.h - the images of a DataImportCron: which they are, how far each is, and who needs it. */
+/* importcrons/images.h - finds a DataImportCron's images, their state and their users. */
 #pragma once
 #include "importcrons/objects.h"
 #include "runtime/frame/view.h"
 
 /*
- * Whether an object with the label of a cron is its image, and may be deleted as such. The label alone does not say so:
- * restores and people copy it with the rest of an image. An image has the name that the cron gives it, or has noted on it.
- * People may also give a claim, a snapshot or an import of the cron's source to it by the label, if nothing shows that it
- * is a copy.
+ * Returns true if a DataVolume, PVC or VolumeSnapshot is an image of this DataImportCron, which
+ * may then delete it. `class` is its StorageClass, or "" if unknown.
  *
- * object: a DataVolume, claim or VolumeSnapshot, as kind says. class: its storage class; "": not known.
+ * The label is not enough, because restores and users copy it. The object must also have the
+ * name that the DataImportCron generates or recorded on it, or else show no sign of being a
+ * copy. The latter lets users hand over an existing object by labelling it.
  */
 bool dc_ic_is_own_image(const json_t *cron, const json_t *object, enum dc_kube_kind kind,
                         const char *class);
 
 /*
- * Of the objects with this name and the label of any cron: the VolumeSnapshot, if it is ready or all that there is, or else
- * the DataVolume, or else a claim without one: earlier releases of CDI deleted theirs. NULL: there is none of them.
+ * Returns the object with a DataImportCron label that represents the named image, or NULL. In
+ * order of preference: a ready VolumeSnapshot, the DataVolume, an unready VolumeSnapshot, or a
+ * PVC without a DataVolume (older CDI releases deleted theirs).
  */
 const json_t *dc_ic_find_image(struct dc_view *v, const char *ns, const char *name,
                                enum dc_kube_kind *ret_kind);
-/* False: there is none. Who needs it is not looked for. */
+/* Observes the named image, except for ret->needed. Returns false if it does not exist. */
 bool dc_ic_observe_image(struct dc_view *v, const char *ns, const char *name,
                          struct dc_ic_image *ret);
 /*
- * For an image that is a snapshot, and should be a claim: its DataVolume takes its place in *image once that is complete,
- * provided that one of the two was created from the other. False: there is no DataVolume.
+ * For a snapshot image that should be a PVC, replaces *image with its DataVolume once that is
+ * complete, provided that one was created from the other. Returns false if there is no
+ * DataVolume.
  */
 bool dc_ic_prefer_claim(struct dc_view *v, const char *ns, struct dc_ic_image *image);
-/* The name of the image with this digest. class: that new claims get; "": not known. */
+/*
+ * Chooses the name of the image with this digest. `class` is the StorageClass for new PVCs, or
+ * "" if unknown.
+ */
 void dc_ic_choose_image_name(struct dc_view *v, const json_t *cron, const char *digest,
                              const char *class, char ret[DC_IC_IMAGE_NAME_SIZE]);
 
-#define DC_IC_IMAGES 64 /* looked at in one go: when some are removed, more of them come */
-/* The cron's own, and whether they are needed. How many. */
+/* The most images considered per reconcile. Others follow as these are deleted. */
+#define DC_IC_IMAGES 64
+/*
+ * Lists the DataImportCron's own images, including whether each is in use. Returns their
+ * number.
+ */
 size_t dc_ic_list_images(struct dc_view *v, const json_t *cron,
                          struct dc_ic_image ret[DC_IC_IMAGES]);

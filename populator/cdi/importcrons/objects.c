@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * importcrons/objects.c - the polls, images, DataSource and status that a DataImportCron leads to, and their names.
- * Field names: deploy/cdi/dataimportcrons.yaml.
+ * importcrons/objects.c - builds and names a DataImportCron's polls, images, DataSource and
+ * status. Field names are defined in deploy/cdi/dataimportcrons.yaml.
  */
 #include "importcrons/objects.h"
 
@@ -40,7 +40,10 @@ static json_t *make_owner(const json_t *cron)
                      "DataImportCron", "name", dc_name(cron), "uid", dc_uid(cron));
 }
 
-/* Kubernetes deletes them with the cron; NULL: they stay. */
+/*
+ * Returns ownerReferences if retentionPolicy is None, or NULL so that the object outlives the
+ * DataImportCron.
+ */
 static json_t *make_owner_of_kept(const json_t *cron)
 {
     return dc_json_text_is(cron, "spec.retentionPolicy", "None") ? make_owner(cron) : NULL;
@@ -65,7 +68,7 @@ json_t *dc_ic_poll_make(const json_t *cron)
 
     if (!model || (file && !dc_json_put(spec, "checksumFile", json_string(file))))
         return NULL;
-    /* A node that pulls an image by itself does so for a volume; a poll has none. */
+    /* pullMethod: node needs a volume, and a poll has none. */
     (void)json_object_del(json_object_get(spec, "registry"), "pullMethod");
     return dc_object_new(DC_KUBE_IMPORT, dc_namespace(cron), dc_ic_poll_name(cron, name),
                          json_pack("{s{so so} sO}", "metadata", "labels", make_labels(cron),
@@ -74,7 +77,7 @@ json_t *dc_ic_poll_make(const json_t *cron)
 
 /* --- Digests --- */
 
-/* Any field but these may name a Secret or ConfigMap of the namespace. */
+/* Any source field other than `url` and `platform` may reference a Secret or ConfigMap. */
 static bool needs_namespace(json_t *spec)
 {
     const char *member, *field;
@@ -94,13 +97,13 @@ void dc_ic_poll_key(const json_t *import, char ret[DC_DIGEST_TEXT])
 
     if (needs_namespace(read))
         (void)json_object_set(read, "namespace", dc_json_at(import, "metadata.namespace"));
-    if (!json_object_get(read, "contentType")) /* as the API server completes it */
+    if (!json_object_get(read, "contentType")) /* The API server's default. */
         (void)json_object_set_new(read, "contentType", json_string("kubevirt"));
     text = read ? json_dumps(read, JSON_COMPACT | JSON_SORT_KEYS) : NULL;
     dc_hash_version(text ? text : "", ret);
 }
 
-/* Of a file that is an ETag or a date, whose hash stands for it. */
+/* A file without a checksum is identified by the hash of its ETag or modification date. */
 void dc_ic_digest_of(const json_t *import, char ret[DC_DIGEST_TEXT])
 {
     const char *digest = dc_json_text_or_empty(import, "status.digest");
@@ -147,7 +150,7 @@ static void copy_labels(const json_t *cron, json_t *labels)
             (void)json_object_set(labels, label, value);
 }
 
-/* A copy of a member of the template's metadata, or an empty one. */
+/* Returns a copy of the label or annotation map at `path`, or an empty map. */
 static json_t *copy_notes(const json_t *cron, const char *path)
 {
     json_t *notes = json_deep_copy(dc_json_at(cron, path));
@@ -161,7 +164,7 @@ static bool pin_source(json_t *spec, const char *digest)
     char name[DC_REFERENCE_TEXT];
 
     if (!registry)
-        return true; /* the DataVolume pins its Import: runtime/source_version.h */
+        return true; /* The DataVolume pins the version; see runtime/source_version.h. */
     dc_reference_runtime_name(dc_json_text_or_empty(registry, "url"), digest, name);
     return dc_json_put(registry, "url", json_sprintf(DC_REGISTRY_SCHEME "%s", name));
 }
@@ -179,7 +182,10 @@ json_t *dc_ic_image_make(const json_t *cron, const char *name, const char *diges
          !dc_json_put(notes, DC_NOTE_CHECKSUM, json_string(digest))) ||
         !dc_json_put(labels, DC_DS_LABEL_CRON, json_string(dc_name(cron))) ||
         !dc_json_put(notes, DC_NOTE_CDI_IMMEDIATE, json_string("true")) ||
-        /* Its claim may just have lost its DataVolume. For one without the label, none is created. */
+        /*
+         * Adopt the image's PVC in case its DataVolume was deleted. The plan never gets here
+         * for a PVC without our label.
+         */
         !dc_json_put(notes, DC_DV_NOTE_ADOPTION, json_string("true")) ||
         !dc_json_put(notes, DC_IC_NOTE_DIGEST, json_string(digest)) ||
         !dc_json_put(notes, DC_NOTE_IMAGE_NAME, json_string(name)) ||
@@ -244,7 +250,10 @@ const char *dc_ic_snapshot_class(const json_t *profile)
     return own && own[0] ? own : dc_json_text_or_empty(profile, "status.snapshotClass");
 }
 
-/* Labels that the claim has from a container image go with it: clients look for them at the DataSource. */
+/*
+ * Copies the labels that the PVC got from a container image, because clients expect them on the
+ * DataSource.
+ */
 json_t *dc_ic_snapshot_make(const json_t *cron, const char *image, const json_t *claim,
                             const char *class, const char *now)
 {
@@ -289,7 +298,9 @@ json_t *dc_ic_datasource_make(const json_t *cron, const struct dc_ic_image *imag
                                    image->name[0] ? make_reference(cron, image) : NULL));
 }
 
-/* The version holds the patch back if the label has gone since, or names another cron. */
+/*
+ * The resourceVersion makes the patch fail if the label was removed or changed in the meantime.
+ */
 json_t *dc_ic_datasource_patch(const json_t *cron, const json_t *datasource,
                                const struct dc_ic_image *image)
 {
@@ -300,7 +311,7 @@ json_t *dc_ic_datasource_patch(const json_t *cron, const json_t *datasource,
                      "dataSource");
 }
 
-/* --- The right to a claim of another namespace --- */
+/* --- Permission to clone from another namespace --- */
 
 #define SOURCE "spec.template.spec.source.pvc"
 
@@ -347,7 +358,7 @@ void dc_ic_right_describe(const json_t *cron, char *ret, size_t size)
                    dc_json_text_or_empty(cron, SOURCE ".namespace"), account_of(cron));
 }
 
-/* --- The cron --- */
+/* --- The DataImportCron's annotations and status --- */
 
 json_t *dc_ic_note_patch(const char *digest, int64_t next_s)
 {
@@ -379,7 +390,10 @@ static json_t *make_condition(const char *type, const struct dc_ic_condition *c,
                              json_object_get(previous, "conditions"), now);
 }
 
-/* The last image that was complete, and since when: what was said before, if it is still that one. */
+/*
+ * Sets lastImportedPVC and lastImportTimestamp. They change only when a different image is
+ * complete.
+ */
 static void put_last_import(json_t *status, const struct dc_ic_observed *o, const json_t *cron,
                             const json_t *previous, const char *now)
 {
@@ -398,7 +412,10 @@ static void put_last_import(json_t *status, const struct dc_ic_observed *o, cons
     }
 }
 
-/* The CRD keeps unknown fields, and that of DataVolumes drops them. Field names: deploy/cdi/datavolumes.yaml. */
+/*
+ * Lists spec fields that have no effect. This CRD preserves unknown fields, but the DataVolume
+ * CRD (deploy/cdi/datavolumes.yaml) prunes them.
+ */
 static void list_ignored(const json_t *cron, struct dc_ignored *ret)
 {
 #define TEMPLATE "spec.template.spec"

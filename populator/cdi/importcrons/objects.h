@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* importcrons/objects.h - the objects that a DataImportCron leads to. Pure functions; the CRD has checked the spec. */
+/*
+ * importcrons/objects.h - pure functions that build a DataImportCron's objects. They assume
+ * that the CRD has validated the spec.
+ */
 #pragma once
 #include "base/crypto/digest.h"
 #include "base/text/json.h"
@@ -8,89 +11,106 @@
 #include "runtime/source_version.h"
 #include "spec/spec.h"
 
-/* Annotations of CDI. On a cron: what the image is to be, and when the source is to be read next. */
+/* CDI's annotations on a DataImportCron: the desired digest, and the time of the next poll. */
 #define DC_IC_NOTE_DIGEST DC_NOTE_DESIRED_DIGEST
 #define DC_IC_NOTE_NEXT   "cdi.kubevirt.io/storage.import.nextCronTime"
-/* On an image: when it became the current one. */
+/* The annotation with the time when an image last became the current one. */
 #define DC_IC_NOTE_USED "cdi.kubevirt.io/storage.import.lastUseTime"
-/* On a snapshot: the storage class of its claim. */
+/* The annotation on a snapshot with its PVC's StorageClass. */
 #define DC_IC_NOTE_CLASS "cdi.kubevirt.io/storage.import.storageClass"
 
-/* On a cron: the digest that the last poll found. The desired digest differs during a rollback. */
+/*
+ * The annotation with the digest that the last poll found. The desired digest differs from it
+ * during a rollback.
+ */
 #define DC_IC_NOTE_POLLED DC_PREFIX "polled-digest"
-/* On the DataVolume and PVC of an image: the UID of the stored image that it is a clone of. */
+/* The annotation on a cloned image's DataVolume and PVC with the UID of the original image. */
 #define DC_IC_NOTE_CLONED_FROM DC_PREFIX "cloned-from-image"
 
-/* RFC 3339 as seconds since 1970. 0: it is NULL, or no time. */
+/* Converts an RFC 3339 time to Unix seconds. Returns 0 if the text is NULL or invalid. */
 int64_t dc_ic_parse_time(const char *text);
 int64_t dc_ic_created_s(const json_t *object);
 
-/* "dataimportcron-UID": the Import of a poll. */
+/* A poll is an Import named "dataimportcron-UID". */
 #define DC_IC_POLL_PREFIX    "dataimportcron-"
 #define DC_IC_POLL_NAME_SIZE (DC_UID_SIZE + 16)
 const char *dc_ic_poll_name(const json_t *cron, char ret[DC_IC_POLL_NAME_SIZE]);
 json_t *dc_ic_poll_make(const json_t *cron);
 /*
- * The same for polls that have the same answer: a hash of what they read, and of the namespace, unless the source can be
- * read without any object of that. "": out of memory.
+ * Computes a key that is equal for polls that can share a result: a hash of the source, plus
+ * the namespace if the source may reference objects in it. The key is "" if out of memory.
  */
 void dc_ic_poll_key(const json_t *import, char ret[DC_DIGEST_TEXT]);
-/* What a poll has found, as a digest; "": nothing that tells versions apart. */
+/*
+ * Gets the digest of the version that a poll found, or "" if the source offers no way to
+ * identify versions.
+ */
 void dc_ic_digest_of(const json_t *import, char ret[DC_DIGEST_TEXT]);
-/* The same of the claim that a cron follows. */
+/* Derives a digest from a source PVC's UID. */
 void dc_ic_digest_of_claim(const json_t *claim, char ret[DC_DIGEST_TEXT]);
 
 /*
- * "DATASOURCE-" and the first 12 digits of the digest. class: "", or the storage class, if the image of that name has
- * another one; then 6 digits follow that stand for it.
+ * An image is named "DATASOURCE-" plus the first 12 digits of its digest. If that name is taken
+ * in another StorageClass, pass `class` to append 6 digits of its hash; otherwise pass "".
  */
 #define DC_IC_IMAGE_NAME_SIZE 96
 #define DC_IC_DIGITS          12
 #define DC_IC_CLASS_DIGITS    6
 const char *dc_ic_image_name(const json_t *cron, const char *digest, const char *class,
                              char ret[DC_IC_IMAGE_NAME_SIZE]);
-/* The DataVolume that imports what has this digest. now: see DC_IC_NOTE_USED. */
+/*
+ * Builds the DataVolume that imports the version with this digest. `now` becomes its last-use
+ * time.
+ */
 json_t *dc_ic_image_make(const json_t *cron, const char *name, const char *digest,
                          const char *now);
 
 /*
- * Change that DataVolume so that it clones `origin`, a PVC or VolumeSnapshot with the same version.
- * Takes `image` and returns it, or NULL if out of memory.
+ * Changes an image's DataVolume to clone `origin`, a PVC or VolumeSnapshot of the same version.
+ * Takes ownership of `image` and returns it, or NULL if out of memory.
  */
 json_t *dc_ic_image_set_origin(json_t *image, const json_t *origin);
 
-/* Takes an image's DataVolume, and returns it with the access mode that the StorageProfile, which may be NULL, wants of images. */
+/*
+ * Sets the access mode that the StorageProfile (which may be NULL) requests for images. Takes
+ * ownership of `image` and returns it, or NULL if out of memory.
+ */
 json_t *dc_ic_image_fit(json_t *image, const json_t *profile);
-/* The VolumeSnapshotClass for images; "": there is none. */
+/* Returns the VolumeSnapshotClass for images, or "". */
 const char *dc_ic_snapshot_class(const json_t *profile);
 
-/* The VolumeSnapshot of an image, with the name of the image, which is its claim's. class: the VolumeSnapshotClass. */
+/* Builds an image's VolumeSnapshot, named like its PVC. `class` is the VolumeSnapshotClass. */
 json_t *dc_ic_snapshot_make(const json_t *cron, const char *image, const json_t *claim,
                             const char *class, const char *now);
 
-/* image: that it names; its name "": none yet. */
+/* Builds the managed DataSource. It points to `image`, unless the image's name is "". */
 json_t *dc_ic_datasource_make(const json_t *cron, const struct dc_ic_image *image);
-/* A merge patch that makes it the cron's, and name that image. */
+/* Builds a merge patch that labels the DataSource as managed and points it to `image`. */
 json_t *dc_ic_datasource_patch(const json_t *cron, const json_t *datasource,
                                const struct dc_ic_image *image);
 
 /*
- * The controller writes the DataVolume of an image, and may clone everything. So before each image from a claim of another
- * namespace it asks the API server about the cron's ServiceAccount, as CDI does: deploy/cdi/admission.yaml asks only when
- * the cron is created. Any of these rights is enough, for the claim in its namespace.
+ * The permissions that allow cloning a PVC from another namespace; either one is enough.
+ *
+ * The controller itself may clone anything, and deploy/cdi/admission.yaml checks only when the
+ * DataImportCron is created. So, like CDI, it checks the DataImportCron's ServiceAccount before
+ * each such clone.
  */
 enum dc_ic_right { DC_IC_MAY_CLONE, DC_IC_MAY_RUN_PODS, DC_IC_RIGHTS };
 
-/* The namespace of the source, if nobody has to be asked for it: NULL. Borrowed. */
+/*
+ * Returns the source PVC's namespace (borrowed) if it differs from the DataImportCron's, or
+ * NULL.
+ */
 const char *dc_ic_foreign_namespace(const json_t *cron);
-/* The SubjectAccessReview. NULL: out of memory. */
+/* Builds the SubjectAccessReview for one permission. Returns NULL if out of memory. */
 json_t *dc_ic_right_make(const json_t *cron, enum dc_ic_right right);
-/* For people: who lacks which right. */
+/* Formats the message that says which permission the ServiceAccount lacks. */
 void dc_ic_right_describe(const json_t *cron, char *ret, size_t size);
 
-/* A merge patch of the cron after a poll. */
+/* Builds the merge patch that records a poll's result on the DataImportCron. */
 json_t *dc_ic_note_patch(const char *digest, int64_t next_s);
 
-/* The status; previous may be NULL. NULL: out of memory. */
+/* Builds the status. Returns NULL if out of memory. */
 json_t *dc_ic_status_make(const struct dc_ic_observed *o, const struct dc_ic_plan *plan,
                           const json_t *cron, const char *now);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* importcrons/observe.c - from the objects around a DataImportCron to the facts that its plan needs. */
+/* importcrons/observe.c - turns a DataImportCron's related objects into its plan's input. */
 #include "importcrons/observe.h"
 
 #include <stdio.h>
@@ -8,11 +8,14 @@
 
 #include "registry/reference.h"
 
-#define KEEP 3 /* images, where the cron does not say */
+#define KEEP 3 /* The default for spec.importsToKeep. */
 
-/* --- The cron --- */
+/* --- The DataImportCron --- */
 
-/* The same for all crons with one source, which then share a poll: the end of the key. */
+/*
+ * Derives the poll jitter from the source's key, so that DataImportCrons with the same source
+ * are due together and share a poll.
+ */
 static unsigned find_spread(const char *key)
 {
     size_t len = strlen(key);
@@ -24,7 +27,7 @@ static void observe_schedule(const json_t *cron, const struct dc_ic_memory *memo
                              struct dc_ic_observation *s)
 {
     dc_autojson json_t *poll = dc_ic_poll_make(cron);
-    /* Its CRD keeps unknown fields, and timeZone is one. */
+    /* Pass only the schedule. The CRD would preserve an unsupported timeZone field. */
     dc_autojson json_t *timed =
         json_pack("{s{sO*}}", "spec", "schedule", dc_json_at(cron, "spec.schedule"));
     struct dc_ic_observed *o = &s->observed;
@@ -34,14 +37,17 @@ static void observe_schedule(const json_t *cron, const struct dc_ic_memory *memo
     dc_ic_poll_key(poll, s->source);
     o->spread = find_spread(s->source);
     o->last_poll_s = dc_ic_parse_time(dc_json_str(cron, "status.lastExecutionTimestamp"));
-    /* It is by the API server's clock, which was wrong, or still is: nothing would be read until then. */
+    /*
+     * A time in the future comes from a wrong API server clock, and would suspend polling until
+     * then.
+     */
     if (o->last_poll_s > o->now_s + DC_SCHEDULE_SKEW_S)
         o->last_poll_s = memory->polled_s <= o->now_s ? memory->polled_s : 0;
     o->created_s = dc_ic_created_s(cron);
     o->asked_s = dc_ic_parse_time(dc_json_annotation(cron, DC_IC_NOTE_NEXT));
 }
 
-/* Who may name one of another namespace, deploy/cdi/admission.yaml has judged. */
+/* deploy/cdi/admission.yaml has authorised any reference to another namespace. */
 static const json_t *find_source_claim(struct dc_view *v, const json_t *cron)
 {
     const json_t *source = dc_json_at(cron, "spec.template.spec.source.pvc");
@@ -89,7 +95,7 @@ static enum dc_ic_poll observe_found(struct dc_ic_observation *s, struct dc_ic_m
     return DC_IC_POLL_RUNNING;
 }
 
-/* Users can change an Import: what it says has to be about what it is. */
+/* Users can edit an Import, so check that its condition refers to the current generation. */
 static bool is_current_answer(const json_t *poll, const json_t *probed)
 {
     const json_t *seen = json_object_get(probed, "observedGeneration");
@@ -107,7 +113,10 @@ static void add_source_key(const json_t *import, struct dc_keys *ret)
     dc_keys_add(ret, NULL, key);
 }
 
-/* Of another cron with the same source: it has begun since this one is due. */
+/*
+ * Returns another DataImportCron's poll of the same source that started after ours became due,
+ * or NULL.
+ */
 static const json_t *find_shared_poll(struct dc_view *v, const struct dc_ic_observation *s)
 {
     static const struct dc_index polls_by_source = {DC_KUBE_IMPORT, add_source_key};
@@ -154,7 +163,7 @@ static enum dc_ic_poll observe_poll(struct dc_view *v, const json_t *cron,
 
 /* --- Images --- */
 
-/* A stored image with the wanted version, in another form or StorageClass. NULL: there is none. */
+/* Returns a stored image of the desired version in another format or StorageClass, or NULL. */
 static const json_t *find_origin(struct dc_view *v, const struct dc_ic_observation *s)
 {
     const struct dc_ic_observed *o = &s->observed;
@@ -163,7 +172,10 @@ static const json_t *find_origin(struct dc_view *v, const struct dc_ic_observati
 
     if (o->lacks_claim)
         return dc_view_get(v, DC_KUBE_SNAPSHOT, ns, s->image);
-    /* A registry serves its latest version by digest, even if the old storage has failed. */
+    /*
+     * Prefer importing the latest version from a registry by digest, which works even if the
+     * old storage has failed.
+     */
     if (o->has_image || !o->digest[0] ||
         (o->digest_was_polled && dc_json_at(s->cron, "spec.template.spec.source.registry")))
         return NULL;
@@ -194,7 +206,7 @@ static void observe_images(struct dc_view *v, const json_t *cron, struct dc_ic_o
     s->origin = find_origin(v, s);
 }
 
-/* Whether somebody else's object has the name of the image; then that is the refusal. */
+/* Returns true, and records the error, if an unrelated object has the image's name. */
 static bool find_namesake(struct dc_view *v, enum dc_kube_kind kind,
                           struct dc_ic_observation *s)
 {
@@ -210,7 +222,10 @@ static bool find_namesake(struct dc_view *v, enum dc_kube_kind kind,
     return true;
 }
 
-/* Of what is to be created next. A DataVolume would adopt the claim, which would be cloned as the image, and deleted as one. */
+/*
+ * Checks the name of the next object to create. A DataVolume would adopt an unrelated PVC,
+ * which would then be cloned and eventually deleted as an image.
+ */
 static bool is_name_taken(struct dc_view *v, struct dc_ic_observation *s)
 {
     const struct dc_ic_observed *o = &s->observed;
@@ -252,7 +267,7 @@ static void observe_datasource(struct dc_view *v, const json_t *cron,
                               : DC_IC_OWN;
 }
 
-/* --- All of it --- */
+/* --- Entry point --- */
 
 void dc_ic_observe(struct dc_view *v, const json_t *cron, struct dc_ic_memory *memory,
                    struct dc_ic_observation *ret)

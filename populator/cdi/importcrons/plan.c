@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/* importcrons/plan.c - when a DataImportCron polls, which image it makes, names or removes, and its conditions. */
+/*
+ * importcrons/plan.c - decides when a DataImportCron polls, which images it creates, publishes
+ * and deletes, and its conditions.
+ */
 #include "importcrons/plan.h"
 
 #include <stdarg.h>
@@ -8,15 +11,17 @@
 
 #include "base/num.h"
 
-/* Crons of one schedule do not ask all at once: within a tenth of the interval, and a minute at most. */
+/* Polls are jittered by up to a tenth of the schedule's interval, but no more than this. */
 #define SPREAD_S 60
-/* A poll that has not found anything is begun anew after that time, or when the next one is due. */
+/* A poll without a result is restarted after this time, or when the next one is due. */
 #define PATIENCE_S 600
-/* One that is shared is begun anew by its own cron, unless that has not done so by then. */
+/* The extra time that a shared poll's owner gets to restart it, before we start our own. */
 #define SHARED_PATIENCE_S 30
-/* A poll that is due and has found nothing for so long is an alarm, whatever the schedule and the cause. */
+/*
+ * A poll that is overdue by this long is reported as failed, regardless of schedule or cause.
+ */
 #define OVERDUE_S 3600
-/* The least time between polls if the source changes before its version is imported. */
+/* The minimum time between polls if the source changes before its version is imported. */
 #define REPOLL_S 60
 
 /* --- Polls --- */
@@ -49,7 +54,10 @@ int64_t dc_ic_poll_due(const struct dc_ic_observed *o)
     return o->asked_s >= o->last_poll_s && o->asked_s < next ? o->asked_s : next;
 }
 
-/* Also for when the next poll is, as long as nobody has asked for another one since. */
+/*
+ * Returns true if the annotations have the poll's digest, and either the next poll's time or a
+ * newer request for one.
+ */
 static bool is_noted(const struct dc_ic_observed *o, const struct dc_ic_plan *p)
 {
     int64_t next = p->next_poll_s == DC_SCHEDULE_NEVER ? 0 : p->next_poll_s;
@@ -58,7 +66,10 @@ static bool is_noted(const struct dc_ic_observed *o, const struct dc_ic_plan *p)
            (o->asked_s == next || o->asked_s > o->poll.begun_s);
 }
 
-/* A shared one counts when it is noted: until then it may go, and one of this cron has to take its place. */
+/*
+ * A shared poll counts only once its result is recorded. Before that, its owner may delete it,
+ * and we must poll ourselves.
+ */
 static void plan_times(const struct dc_ic_observed *o, struct dc_ic_plan *p)
 {
     bool found = o->poll.state == DC_IC_POLL_FOUND;
@@ -155,7 +166,10 @@ static enum dc_ic_action plan_image(const struct dc_ic_observed *o)
     return is_used_last(o) ? DC_IC_MOVE_DATASOURCE : DC_IC_TOUCH_IMAGE;
 }
 
-/* It is neither what the DataSource names nor what it will, and nobody reads it. */
+/*
+ * Returns true if the image is unused, and is neither the DataSource's current image nor its
+ * next.
+ */
 static bool is_removable(const struct dc_ic_observed *o, const struct dc_ic_image *image)
 {
     return !image->deleting && !image->needed && !image->may_have_data &&
@@ -163,7 +177,10 @@ static bool is_removable(const struct dc_ic_observed *o, const struct dc_ic_imag
            !(o->has_image && strcmp(image->name, o->image.name) == 0);
 }
 
-/* An older image that only waits for a clone to finish does not take the place of a newer one. */
+/*
+ * Counts the complete images that supersede `old`. An older image that is kept only for a
+ * running clone does not count.
+ */
 static unsigned count_successors(const struct dc_ic_observed *o, const struct dc_ic_image *old)
 {
     unsigned n = 0;
@@ -175,7 +192,10 @@ static unsigned count_successors(const struct dc_ic_observed *o, const struct dc
     return n;
 }
 
-/* An unfinished one that is outdated, or the one that has not been used for longest of too many; never the last. */
+/*
+ * Returns an outdated unfinished image, or else the least recently used one beyond
+ * importsToKeep. Never returns the last complete image.
+ */
 static const char *find_victim(const struct dc_ic_observed *o)
 {
     const struct dc_ic_image *oldest = NULL;
@@ -200,7 +220,10 @@ static bool is_wanted_as_claim(const struct dc_ic_observed *o, const struct dc_i
     return o->wants_claims && o->has_image && strcmp(image->name, o->image.name) == 0;
 }
 
-/* The snapshot of the current image, when its claim has taken over and nobody needs it any more. */
+/*
+ * Returns the current image's name if its PVC has replaced its snapshot, and the snapshot is
+ * unused.
+ */
 static const char *find_snapshot(const struct dc_ic_observed *o)
 {
     for (size_t i = 0; i < o->n_images && is_current(o) && !o->image.snapshot; i++) {
@@ -213,7 +236,7 @@ static const char *find_snapshot(const struct dc_ic_observed *o)
     return NULL;
 }
 
-/* The claim of a snapshot, when nobody needs it any more. */
+/* Returns the name of a snapshot image whose PVC is not needed any more. */
 static const char *find_claim(const struct dc_ic_observed *o)
 {
     for (size_t i = 0; i < o->n_images; i++) {
@@ -229,8 +252,8 @@ static const char *find_claim(const struct dc_ic_observed *o)
 }
 
 /*
- * A clone that has lost its origin is replaced by an import. A wrong checksum is retried after each
- * poll, because a server may have the new checksum file before it has the new image.
+ * A clone that has lost its origin is replaced by an import. A wrong checksum is retried after
+ * each poll, because a server may have the new checksum file before it has the new image.
  */
 static bool is_worth_another_try(const struct dc_ic_observed *o)
 {
@@ -239,7 +262,7 @@ static bool is_worth_another_try(const struct dc_ic_observed *o)
             (o->image.rejected_s > 0 && o->image.rejected_s < o->last_poll_s));
 }
 
-/* What is old may be all that there is until the new image is in use. */
+/* Old images are deleted only once the desired image exists. */
 static enum dc_ic_action plan_removal(const struct dc_ic_observed *o, struct dc_ic_plan *p)
 {
     p->victim = find_claim(o);
@@ -251,7 +274,7 @@ static enum dc_ic_action plan_removal(const struct dc_ic_observed *o, struct dc_
     return p->victim ? DC_IC_REMOVE_IMAGE : DC_IC_REST;
 }
 
-/* --- What to say --- */
+/* --- Conditions and events --- */
 
 __attribute__((format(printf, 4, 5))) static void set_condition(struct dc_ic_condition *c,
                                                                 bool is, const char *reason,
@@ -283,7 +306,7 @@ static void plan_progressing(const struct dc_ic_observed *o, struct dc_ic_condit
                       o->image.name);
 }
 
-/* One poll that fails is no reason for an alarm; the second in a row is. */
+/* A single failed poll is tolerated; two in a row are reported. */
 static bool is_overdue(const struct dc_ic_observed *o)
 {
     int64_t first = o->last_poll_s > 0 ? next_time(o, o->last_poll_s) : DC_SCHEDULE_NEVER;
@@ -293,7 +316,10 @@ static bool is_overdue(const struct dc_ic_observed *o)
     return o->poll.problem[0] && first != DC_SCHEDULE_NEVER && next_time(o, first) <= o->now_s;
 }
 
-/* "": it is one, need not be one, or will be. */
+/*
+ * Returns why the image cannot become a snapshot, or "" if nothing prevents that or none is
+ * needed.
+ */
 static const char *why_no_snapshot(const struct dc_ic_observed *o)
 {
     if (o->image.snapshot || !o->wants_snapshots)
@@ -309,7 +335,10 @@ static bool cannot_note_version(const struct dc_ic_observed *o)
            strcmp(o->digest, o->poll.digest) != 0;
 }
 
-/* And why it is not kept as its StorageProfile asks. */
+/*
+ * Reports the image as up to date, and explains if its format differs from what the
+ * StorageProfile asks for.
+ */
 static void report_latest(const struct dc_ic_observed *o, struct dc_ic_condition *c)
 {
     if (o->wants_claims && o->image.snapshot)

@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * importcrons/plan.h - what happens next to a DataImportCron, and what its status says. A pure function.
+ * importcrons/plan.h - a pure function that decides a DataImportCron's next action and
+ * conditions.
  *
- *     it is time -> poll: create an Import -> its status has the digest -> write it down -> delete the Import
- *         crons with the same source that are due, too, only write it down
- *     the digest is new -> create an image: a DataVolume that is pinned to the digest
- *         -> complete -> the DataSource names it -> remove images that have not been used for longest
- *     where the StorageProfile wants snapshots: the DataSource names the claim -> take a VolumeSnapshot -> ready -> the
- *         DataSource names that -> remove the DataVolume, and its claim with it
- *     where it wants claims again: restore the snapshot -> the DataSource names the claim -> remove the snapshot
+ * 1. Poll: create an Import, record the digest from its status, and delete it.
+ *    DataImportCrons with the same source share a poll.
+ * 2. For a new digest, create an image: a DataVolume pinned to that digest.
+ * 3. When it is complete, point the DataSource to it, and delete the least recently used
+ *    images.
  *
- * A name does not prove an image's content. An import is therefore pinned to its version, and a second form of a stored
- * version is cloned from the first.
+ * If the StorageProfile asks for snapshots, the image is then converted to a VolumeSnapshot,
+ * and back if it asks for PVCs again. The old form is deleted only after the DataSource has
+ * moved.
  *
- * An image that is there already is used again, which is what happens when a tag moves back. Conditions and reasons are
- * those of CDI, as dashboards read them (pkg/controller/dataimportcron-conditions.go).
+ * A name does not guarantee content, so imports are pinned to their version, and another form
+ * of a stored version is cloned from the first. An existing image is reused, as when a tag
+ * moves back. Conditions and reasons match CDI's, which dashboards read
+ * (pkg/controller/dataimportcron-conditions.go).
  */
 #pragma once
 #include <stdbool.h>
@@ -28,82 +30,92 @@ enum dc_ic_step { DC_IC_WAITING, DC_IC_RUNNING, DC_IC_FAILED, DC_IC_COMPLETE };
 /* Why an unfinished image cannot get its data. */
 enum dc_ic_obstacle {
     DC_IC_NO_OBSTACLE,
-    DC_IC_SOURCE_CHANGED, /* the source offers another version */
-    DC_IC_ORIGIN_DELETED, /* the stored image that it clones is gone */
+    DC_IC_SOURCE_CHANGED, /* The source offers a different version. */
+    DC_IC_ORIGIN_DELETED, /* The stored image that it clones is gone. */
 };
 
-/* A DataVolume of the cron (images.h), or a VolumeSnapshot, which has the name of its DataVolume. Texts are borrowed. */
+/*
+ * One version of a golden image: a DataVolume, PVC or VolumeSnapshot, which share its name.
+ * Strings are borrowed.
+ */
 struct dc_ic_image {
     const char *name;
-    const char *used; /* when it became the current one; RFC 3339, so later times are greater */
-    const char *problem; /* FAILED: why */
+    /* When it last became the current image, in RFC 3339 so that strings sort by time. */
+    const char *used;
+    const char *problem; /* Why the import or snapshot failed, or "". */
     enum dc_ic_step step;
     bool deleting;
-    bool needed; /* somebody is reading it, waits to, or names it in another DataSource */
-    bool
-        may_have_data; /* although it is not COMPLETE: it is restored, or its status is behind */
+    bool needed; /* A pending clone or another DataSource references the image. */
+    /* The image is not complete, but may hold data: it was restored, or its status is stale. */
+    bool may_have_data;
     bool snapshot;
-    bool has_claim;    /* of a snapshot: its DataVolume is there, too               */
-    bool needs_claim;  /* of a snapshot: deleting that volume may destroy it        */
-    bool has_snapshot; /* of a DataVolume: not ready (see problem), or not wanted   */
-    int64_t
-        rejected_s; /* when it was begun, if it has a checksum and has failed for good; else 0 */
+    bool has_claim;    /* For a snapshot: its DataVolume also exists. */
+    bool needs_claim;  /* For a snapshot: deleting its PVC's volume may destroy it. */
+    bool has_snapshot; /* For a DataVolume: it has a snapshot that is unready or unwanted. */
+    /* The creation time of an import with a checksum that failed permanently, or 0. */
+    int64_t rejected_s;
     enum dc_ic_obstacle obstacle;
 };
 
 enum dc_ic_poll {
     DC_IC_POLL_NONE,
-    DC_IC_POLL_RUNNING, /* also one that failed, and is tried again       */
-    DC_IC_POLL_FOUND,   /* digest is set                                  */
+    DC_IC_POLL_RUNNING, /* Includes a failed poll that is being retried. */
+    DC_IC_POLL_FOUND,   /* The poll has a digest. */
     DC_IC_POLL_ENDING,
 };
 
 enum dc_ic_datasource {
     DC_IC_NO_DATASOURCE,
     DC_IC_OWN,
-    DC_IC_UNMANAGED,  /* without the label of a cron: somebody else changes it */
-    DC_IC_OTHER_CRON, /* which exists, and manages it                          */
+    DC_IC_UNMANAGED,  /* It has no DataImportCron label, so somebody else manages it. */
+    DC_IC_OTHER_CRON, /* Another existing DataImportCron manages it. */
 };
 
-/* Texts are borrowed; "" where there is none. Times are seconds since 1970; 0: none. */
+/*
+ * The observed state of a DataImportCron. Strings are borrowed, and "" when absent unless
+ * noted. Times are Unix seconds, and 0 when absent.
+ */
 struct dc_ic_observed {
     int64_t now_s;
     struct dc_schedule schedule;
     const char *schedule_problem;
-    unsigned spread;     /* 0 to 999: which part of the time that polls are spread over */
-    bool image_stream;   /* the source is one of OpenShift, which nobody here can read  */
-    int64_t last_poll_s; /* of the last one that found something                        */
-    int64_t created_s;   /* of the cron */
-    int64_t asked_s;     /* a poll is wanted at that time, whatever the schedule        */
-    bool follows_claim;  /* the source is a claim: digest is its UID, and nothing is polled */
-    const char *digest;  /* that the image has to have                                  */
-    bool digest_was_polled; /* false during a rollback */
+    unsigned spread;     /* The poll jitter, in thousandths of the maximum. */
+    bool image_stream;   /* The source is an OpenShift ImageStream, which is unsupported. */
+    int64_t last_poll_s; /* When the last successful poll started. */
+    int64_t created_s;   /* When the DataImportCron was created. */
+    int64_t asked_s;     /* The nextCronTime annotation requests a poll at this time. */
+    /* The source is a PVC. The digest derives from its UID, and nothing is polled. */
+    bool follows_claim;
+    const char *digest;     /* The desired image's digest. */
+    bool digest_was_polled; /* False during a rollback. */
     struct {
         enum dc_ic_poll state;
-        bool shared;    /* it is of another cron with the same source, which ends it */
-        bool gives_way; /* it is stuck: an action for the image goes first, once */
+        bool shared;    /* Another DataImportCron owns the poll and deletes it. */
+        bool gives_way; /* The poll is stuck, so one image action may go first. */
         int64_t begun_s;
         const char *digest, *problem;
     } poll;
     struct {
         enum dc_ic_datasource state;
-        const char *name, *cron; /* cron: of its label */
-        const char *image;       /* that it names      */
-        bool snapshot;           /* ... is a snapshot  */
-        const char *refusal;     /* of the last try to make it name the image; NULL: none */
+        /* The DataSource's name, and the DataImportCron in its label. */
+        const char *name, *cron;
+        const char *image; /* The image that the DataSource points to. */
+        bool snapshot;     /* The DataSource points to a VolumeSnapshot. */
+        /* The error from the last attempt to update the DataSource, or NULL. */
+        const char *refusal;
     } datasource;
-    bool has_image; /* one with that digest is there: */
+    bool has_image; /* An image with the desired digest exists, and `image` describes it. */
     struct dc_ic_image image;
-    const struct dc_ic_image *images; /* all, that one too */
+    const struct dc_ic_image *images; /* All images that this DataImportCron owns. */
     size_t n_images;
-    bool name_taken;     /* by somebody else's object; refusal says so */
-    const char *refusal; /* what the API server said to the image that was to be created */
-    const char *removal_refusal; /* ... and to the last delete of an old one; NULL: none */
-    bool wants_snapshots;        /* the StorageProfile would have images kept as such */
-    bool lacks_class;            /* ... but there is no VolumeSnapshotClass           */
-    bool wants_claims;           /* it would have them kept as claims */
-    bool lacks_claim;            /* ... and the image is a snapshot without a DataVolume */
-    bool keeps_all;              /* garbageCollect: Never */
+    bool name_taken;             /* An unrelated object has the image's name; see `refusal`. */
+    const char *refusal;         /* Why the image could not be created. */
+    const char *removal_refusal; /* The error from deleting an old image, or NULL. */
+    bool wants_snapshots;        /* The StorageProfile asks for images as VolumeSnapshots. */
+    bool lacks_class;  /* Snapshots are wanted, but there is no VolumeSnapshotClass. */
+    bool wants_claims; /* The StorageProfile asks for images as PVCs. */
+    bool lacks_claim;  /* PVCs are wanted, but the image exists only as a snapshot. */
+    bool keeps_all;    /* spec.garbageCollect is Never. */
     unsigned keep;
 };
 
@@ -115,33 +127,33 @@ enum dc_ic_action {
     DC_IC_CREATE_DATASOURCE,
     DC_IC_CREATE_IMAGE,
     DC_IC_CREATE_SNAPSHOT,
-    DC_IC_TOUCH_IMAGE, /* it becomes the current one once more */
+    DC_IC_TOUCH_IMAGE, /* Update the last-use time of an image that becomes current again. */
     DC_IC_MOVE_DATASOURCE,
     DC_IC_REMOVE_IMAGE,
-    DC_IC_REMOVE_CLAIM, /* of a snapshot */
+    DC_IC_REMOVE_CLAIM, /* Delete the DataVolume of an image that has a snapshot. */
 };
 
 #define DC_IC_TEXT_SIZE 768
 
 struct dc_ic_condition {
     bool is;
-    const char *reason; /* static */
+    const char *reason; /* A static string. */
     char message[DC_IC_TEXT_SIZE];
 };
 
 struct dc_ic_plan {
     enum dc_ic_action action;
-    const char *victim;  /* REMOVE_IMAGE, REMOVE_CLAIM: its name                */
-    int64_t wake_s;      /* look again then; DC_SCHEDULE_NEVER: something comes */
-    int64_t last_poll_s; /* for the status                                      */
-    int64_t next_poll_s; /* by the schedule; DC_SCHEDULE_NEVER: none            */
+    const char *victim; /* The image to delete, for the REMOVE actions. */
+    int64_t wake_s; /* When to reconcile again, or DC_SCHEDULE_NEVER to wait for an event. */
+    int64_t last_poll_s; /* For status.lastExecutionTimestamp. */
+    int64_t next_poll_s; /* The next scheduled poll, or DC_SCHEDULE_NEVER. */
     struct dc_ic_condition progressing, up_to_date;
-    const char *warning; /* reason of an Event with `event`; NULL: none         */
+    const char *warning; /* The reason of a warning event with the message `event`, or NULL. */
     const char *event;
 };
 
-/* When the source is to be read if no poll is under way. DC_SCHEDULE_NEVER: not at all. */
+/* Returns when the next poll is due, or DC_SCHEDULE_NEVER. */
 int64_t dc_ic_poll_due(const struct dc_ic_observed *o);
 
-/* *ret borrows from o, and its event from itself. */
+/* Decides the next action. *ret borrows from `o`, and ret->event may point into *ret. */
 void dc_ic_plan_next(const struct dc_ic_observed *o, struct dc_ic_plan *ret);
