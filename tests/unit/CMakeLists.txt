@@ -2,6 +2,13 @@
 # One folder of tests per room: tests/unit/<room>/tests.cmake lists the modules of that room. All of them
 # are read: a list of rooms here would be one that a room can be missing from.
 
+# A table test that uses lib/scene.h, and can make allocations fail.
+function(decant_scene_test name library)
+    set(lib ${PROJECT_SOURCE_DIR}/tests/lib)
+    decant_test(unit ${name} LINK ${library} SOURCES ${lib}/scene.c ${lib}/view_fixture.c ${lib}/fault.c)
+    target_link_options(test_${name} PRIVATE -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
+endfunction()
+
 # has_threads(ROOM RET): whether its code starts threads, or is called by those of the RPC runtime.
 function(has_threads room ret)
     set(sources)

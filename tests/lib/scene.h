@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * lib/scene.h - table tests in which each row changes a few fields of some API objects.
+ *
+ * A scene is a JSON object that maps names to API objects. It is described by changes of the
+ * form PATH=VALUE, separated by spaces:
+ *
+ *   data.kind=PersistentVolumeClaim data.spec={'volumeName':'pv'} data.status=null
+ *
+ * VALUE is JSON with single quotes, or one word; null removes the field. A number in PATH is an
+ * array index. "@KEY" is short for an annotation, and "#KEY" for a label. An object exists only
+ * if it has a kind. Its name and UID default to its key, and its namespace to "n".
+ */
+#pragma once
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "base/text/buf.h"
+#include "runtime/frame/reconciler.h"
+
+#define DELETING ".metadata.deletionTimestamp=2026-01-01T00:00:00Z "
+
+struct scene {
+    json_t *objects;
+    struct dc_view *view; /* Contains the objects. */
+    struct dc_outcome out;
+    struct dc_buf result;
+};
+
+struct scene_row {
+    const char *changes, *expected;
+};
+
+/* Calls the code under test, and describes its result with scene_add() and its relatives. */
+typedef void scene_fn(struct scene *s);
+
+/* Fails unless `run` gives the expected result for `base` plus each row's changes. */
+void scene_check(const char *base, const struct scene_row *rows, size_t n, scene_fn *run);
+/* Like scene_check(), but later rows list only the words that differ from the first: "-a +b". */
+void scene_check_differences(const char *base, const struct scene_row *rows, size_t n,
+                             scene_fn *run);
+
+/* Returns the object with this key, or NULL if it does not exist. */
+json_t *scene_get(const struct scene *s, const char *key);
+/* Returns a new array of the objects of one kind. */
+json_t *scene_list(const struct scene *s, enum dc_kube_kind kind);
+
+/* Appends a word to the result if `condition` is true. */
+void scene_add(struct scene *s, bool condition, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Appends the name of a boolean field if it is true. */
+#define SCENE_FLAG(s, object, field) scene_add(s, (object).field, #field)
+/* Appends the requests, events, failure and timer of s->out. */
+void scene_add_outcome(struct scene *s);
