@@ -114,12 +114,11 @@ static json_t *take_patch(struct dc_kube_patch *p)
     return body;
 }
 
-json_t *dc_wr_volume_policy_patch(const json_t *restore, const json_t *pv, const char *policy)
+json_t *dc_wr_volume_policy_patch(const json_t *pv, const char *policy)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
 
     dc_kube_patch_test_identity(&p, pv, false);
-    (void)restore;
     dc_set_original_policy(&p, policy);
     return take_patch(&p);
 }
@@ -151,12 +150,14 @@ json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
  * Kubernetes never deletes a PV that is merely reserved, so such a PV gets a claimRef with a
  * UID that no PVC has.
  */
-json_t *dc_wr_volume_drop_patch(const json_t *restore, const json_t *volume, const json_t *pv)
+json_t *dc_wr_volume_drop_patch(const json_t *restore, const json_t *volume, const json_t *pv,
+                                struct dc_permit permit)
 {
     DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
 
     dc_kube_patch_test_identity(&p, pv, true);
-    (void)dc_allow_deletion(&p, pv, (struct dc_permit){.uid = dc_uid(pv), .may_delete = true});
+    if (!dc_allow_deletion(&p, pv, permit))
+        dc_mark_volume_kept(&p, pv, permit.keep_reason, "");
     if (dc_json_text_is(pv, "spec.claimRef.uid", ""))
         dc_kube_patch_replace(
             &p,

@@ -2,6 +2,7 @@
 /* restores/objects.h - the objects that a restore creates and changes. Pure functions. */
 #pragma once
 #include "base/text/json.h"
+#include "base/volume/permit.h"
 #include "kube/resource.h"
 #include "restores/plan.h"
 
@@ -34,11 +35,15 @@ json_t *dc_wr_copy_make(const json_t *restore, const json_t *volume);
 json_t *dc_wr_claim_make(const json_t *restore, const json_t *volume);
 
 /* These functions build JSON Patches for a PV. */
-json_t *dc_wr_volume_policy_patch(const json_t *restore, const json_t *pv, const char *policy);
+json_t *dc_wr_volume_policy_patch(const json_t *pv, const char *policy);
 json_t *dc_wr_volume_reserve_patch(const json_t *restore, const json_t *volume,
                                    const json_t *pv);
-/* Builds a patch that makes Kubernetes delete the PV once its temporary PVC is gone. */
-json_t *dc_wr_volume_drop_patch(const json_t *restore, const json_t *volume, const json_t *pv);
+/*
+ * Builds a patch that makes Kubernetes delete the PV once its temporary PVC is gone. If the
+ * permit forbids that, the PV is released and recorded as kept.
+ */
+json_t *dc_wr_volume_drop_patch(const json_t *restore, const json_t *volume, const json_t *pv,
+                                struct dc_permit permit);
 
 /* Builds the workload from status.workload, in the restore's namespace. */
 json_t *dc_wr_workload_make(const json_t *restore);

@@ -29,98 +29,10 @@ const char *dc_wr_phase_name(enum dc_wr_phase phase)
 
 enum dc_wr_phase dc_wr_phase_of(const char *name)
 {
-    for (size_t i = 0; i < DC_LEN(phases); i++)
-        if (strcmp(phases[i], name) == 0)
-            return (enum dc_wr_phase)i;
+    for (enum dc_wr_phase phase = DC_WR_FAILED; phase != DC_WR_NEW; phase--)
+        if (strcmp(phases[phase], name) == 0)
+            return phase;
     return DC_WR_NEW;
-}
-
-/* --- One volume --- */
-
-static bool is_lost(const struct dc_wr_volume *v)
-{
-    return v->noted && !v->volume.exists;
-}
-
-/* Returns a volume whose new PV has disappeared, or NULL. */
-static const struct dc_wr_volume *find_lost(const struct dc_wr_observed *o)
-{
-    for (size_t i = 0; i < o->n_volumes; i++)
-        if (is_lost(&o->volumes[i]))
-            return &o->volumes[i];
-    return NULL;
-}
-
-static bool is_given_up(const struct dc_wr_observed *o)
-{
-    return o->phase == DC_WR_FAILED || (o->deleting && !o->replacing);
-}
-
-/*
- * Returns the cleanup step for the new PV of a failed or cancelled restore, which may still be
- * set to Retain. A disposable PV is deleted; any other is kept or gets its reclaim policy back.
- */
-static enum dc_wr_step return_volume(const struct dc_wr_volume *v)
-{
-    if (v->volume.may_be_used)
-        return v->volume.set_aside ? DC_WR_DONE : DC_WR_SET_ASIDE;
-    if (!v->noted || !v->volume.exists)
-        return DC_WR_DONE;
-    if (v->volume.disposable)
-        return v->volume.dropped ? DC_WR_DONE : DC_WR_DROP;
-    return v->volume.settled ? DC_WR_DONE : DC_WR_SETTLE;
-}
-
-static enum dc_wr_step replace_claim(const struct dc_wr_volume *v)
-{
-    enum dc_wr_step remove = v->claim.deleting ? DC_WR_WAIT_FOR_OLD : DC_WR_DELETE_OLD;
-
-    if (v->claim.is == DC_WR_FOREIGN_CLAIM)
-        return DC_WR_WAIT_FOR_FOREIGN;
-    if (v->claim.endangers_snapshots)
-        return DC_WR_KEEP_OLD;
-    if (v->claim.refilled)
-        return DC_WR_MARK_DATA_VOLUME;
-    /* An unbound old PVC would bind to the reserved PV, so delete it first. */
-    if (v->claim.is == DC_WR_OLD && !v->claim.bound)
-        return remove;
-    if (v->copy.exists)
-        return v->copy.deleting ? DC_WR_WAIT_FOR_VOLUME : DC_WR_DELETE_COPY;
-    if (!v->volume.reserved)
-        return DC_WR_RESERVE;
-    return v->claim.is == DC_WR_OLD ? remove : DC_WR_CREATE;
-}
-
-static enum dc_wr_step finish_claim(const struct dc_wr_volume *v)
-{
-    if (!v->volume.reserved && !v->claim.deleting)
-        return DC_WR_RESERVE;
-    if (!v->claim.bound || v->claim.deleting)
-        return DC_WR_WAIT_FOR_CLAIM;
-    return v->volume.settled ? DC_WR_DONE : DC_WR_SETTLE;
-}
-
-enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i)
-{
-    const struct dc_wr_volume *v = &o->volumes[i];
-    bool intact = v->claim.is == DC_WR_OLD && !v->claim.deleting;
-
-    if (is_given_up(o))
-        return return_volume(v);
-    /* If a new PV is lost, the restore cannot complete, so keep the remaining old PVCs. */
-    if (o->replacing && (is_lost(v) || (intact && find_lost(o))))
-        return DC_WR_DONE;
-    if (v->claim.is == DC_WR_NEW_CLAIM && o->replacing)
-        return finish_claim(v);
-    if (!v->noted && v->copy.bound)
-        return DC_WR_NOTE;
-    if (!v->noted)
-        return v->copy.exists && !v->copy.lacks_clone ? DC_WR_WAIT_FOR_COPY : DC_WR_COPY;
-    if (!v->volume.kept)
-        return DC_WR_KEEP;
-    if (o->undo.phase == DC_WR_UNDO_READY && v->claim.endangers_writes)
-        return DC_WR_KEEP_WRITTEN;
-    return o->replacing ? replace_claim(v) : DC_WR_COMPLETE;
 }
 
 /* --- All volumes --- */
@@ -150,12 +62,14 @@ static enum dc_wr_step find_step(const struct dc_wr_observed *o)
     return active != DC_WR_DONE ? active : first;
 }
 
+/* Returns the name of the first PVC at `step`. Some volume must be at that step. */
 static const char *find_claim_at(const struct dc_wr_observed *o, enum dc_wr_step step)
 {
-    for (size_t i = 0; i < o->n_volumes; i++)
-        if (dc_wr_next_step(o, i) == step)
-            return o->volumes[i].name;
-    return "";
+    size_t i = 0;
+
+    while (dc_wr_next_step(o, i) != step)
+        i++;
+    return o->volumes[i].name;
 }
 
 static size_t count_copied(const struct dc_wr_observed *o)
@@ -248,7 +162,8 @@ static void say_refusal(const struct dc_wr_observed *o, struct dc_wr_plan *p)
 
 static bool say_volume_problem(const struct dc_wr_volume *v, struct dc_wr_plan *p)
 {
-    bool deleted = is_lost(v) || (v->noted && (!v->copy.exists || v->copy.deleting));
+    bool deleted =
+        dc_wr_is_volume_lost(v) || (v->noted && (!v->copy.exists || v->copy.deleting));
 
     if (v->copy.problem[0] || deleted)
         say(p, "CopyFailed", "PVC %s cannot be restored: %s", v->name,
@@ -507,7 +422,7 @@ static void plan_copies(const struct dc_wr_observed *o, enum dc_wr_step step,
 static void plan_claims(const struct dc_wr_observed *o, enum dc_wr_step step,
                         struct dc_wr_plan *p)
 {
-    const struct dc_wr_volume *lost = find_lost(o);
+    const struct dc_wr_volume *lost = dc_wr_find_lost_volume(o);
 
     if (step == DC_WR_DONE && lost) {
         p->phase = DC_WR_FAILED;
@@ -613,11 +528,14 @@ void dc_wr_plan_next(const struct dc_wr_observed *o, struct dc_wr_plan *ret)
                                .stopped = o->stopped,
                                .undo = o->undo.phase};
     say(ret, o->reason, "%s", o->message);
+    if (o->workload == DC_WR_WORKLOAD_UNKNOWN || o->revisions == DC_WR_REVISIONS_UNKNOWN ||
+        find_step(o) == DC_WR_STEP_UNKNOWN)
+        return;
     if (o->phase == DC_WR_NEW) {
         ret->action = o->deleting ? DC_WR_REST : DC_WR_BEGIN;
     } else if (o->phase == DC_WR_SUCCEEDED) {
         ret->action = o->held ? DC_WR_RELEASE : DC_WR_REST;
-    } else if (is_given_up(o)) {
+    } else if (dc_wr_is_rolling_back(o)) {
         plan_return(o, ret);
     } else if (o->abandoned) {
         ret->phase = DC_WR_FAILED;

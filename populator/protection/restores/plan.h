@@ -32,6 +32,7 @@
 enum dc_wr_phase { DC_WR_NEW, DC_WR_IN_PROGRESS, DC_WR_SUCCEEDED, DC_WR_FAILED };
 
 enum dc_wr_claim {
+    DC_WR_CLAIM_UNKNOWN,
     DC_WR_NO_CLAIM,
     DC_WR_OLD, /* The PVC existed when the restore began. */
     /* Somebody else created the PVC during the restore. It is never deleted. */
@@ -63,12 +64,11 @@ struct dc_wr_volume {
     bool noted; /* The name of the new PV is recorded in the status. */
     struct {
         bool exists;
-        bool kept;     /* The reclaim policy is Retain. */
-        bool reserved; /* The claimRef has the final PVC's name. */
-        bool settled;  /* The PV has its final reclaim policy. */
-        /* The PV was populated for this restore and never bound to the final PVC. */
-        bool disposable;
-        bool may_be_used; /* The restore may have finished before etcd was restored. */
+        bool kept;        /* The reclaim policy is Retain. */
+        bool reserved;    /* The claimRef has the final PVC's name. */
+        bool settled;     /* The PV has its final reclaim policy. */
+        bool disposable;  /* The PV's permit allows deleting it. */
+        bool handed_over; /* The PV has been bound to the final PVC. */
         bool set_aside;   /* The PV survives the deletion of the temporary PVC. */
         bool dropped;     /* The PV will be deleted with the temporary PVC. */
     } volume;
@@ -76,6 +76,7 @@ struct dc_wr_volume {
 
 /* The steps for one volume, in order. The WAIT steps send no requests. */
 enum dc_wr_step {
+    DC_WR_STEP_UNKNOWN,
     DC_WR_COPY,
     DC_WR_WAIT_FOR_COPY,
     DC_WR_NOTE, /* Record the new PV in the next status update. */
@@ -93,12 +94,13 @@ enum dc_wr_step {
     DC_WR_WAIT_FOR_FOREIGN,
     DC_WR_WAIT_FOR_CLAIM,
     DC_WR_SETTLE,
-    DC_WR_SET_ASIDE, /* Keep a volume that may have been used. */
+    DC_WR_SET_ASIDE, /* Record that the new PV is kept, because it may not be deleted. */
     DC_WR_DROP,      /* Delete the new PV of a failed or cancelled restore. */
     DC_WR_DONE,
 };
 
 enum dc_wr_workload {
+    DC_WR_WORKLOAD_UNKNOWN,
     DC_WR_NO_WORKLOAD, /* Only PVCs are restored. */
     DC_WR_MISSING,
     DC_WR_DELETING,
@@ -110,6 +112,7 @@ enum dc_wr_workload {
 
 /* The state of the ControllerRevisions for a VM's instance type and preference. */
 enum dc_wr_revisions {
+    DC_WR_REVISIONS_UNKNOWN,
     DC_WR_REVISIONS_DONE, /* All are in place, or none is needed. */
     DC_WR_REVISIONS_MISSING,
     DC_WR_REVISIONS_FOREIGN, /* A revision of the same name has different content. */
@@ -241,6 +244,13 @@ struct dc_wr_plan {
     const char *reason; /* The reason for the Complete condition. */
     char message[4 * DC_WS_TEXT_SIZE];
 };
+
+/* Returns true if the restore has recorded the volume's new PV, and that PV is gone. */
+bool dc_wr_is_volume_lost(const struct dc_wr_volume *v);
+/* Returns a volume whose new PV is gone, or NULL. */
+const struct dc_wr_volume *dc_wr_find_lost_volume(const struct dc_wr_observed *o);
+/* Returns true if the restore failed, or was deleted before it began to replace PVCs. */
+bool dc_wr_is_rolling_back(const struct dc_wr_observed *o);
 
 /* Returns the next step for o->volumes[i]. */
 enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i);

@@ -22,23 +22,34 @@ static void add_create(struct dc_outcome *out, const struct dc_wr_observation *s
                 (struct dc_kube_ref){kind, dc_namespace(s->restore), NULL, NULL}, body);
 }
 
-/* Deletes the PVC only if it is unchanged, because it may have been bound since it was read. */
-static void add_delete_claim(struct dc_outcome *out, const json_t *restore, const json_t *claim)
+/* Covers the temporary PVCs and the undo snapshot that this restore created. */
+static struct dc_evidence cover_own_objects(const json_t *restore)
 {
-    dc_destroy_unchanged(out, DC_KUBE_PVC, claim, dc_user_order(restore, dc_uid(claim)));
+    return dc_retention(restore, DC_WR_LABEL_UID, dc_uid(restore));
 }
 
 /* --- Volumes --- */
+
+/* Deletes the PVC only if it is unchanged, because it may have been bound since it was read. */
+static void delete_old_claim(struct dc_outcome *out, const json_t *restore,
+                             const struct dc_wr_objects *x)
+{
+    /* A restore that an earlier release began has recorded only the PVC's name. */
+    const char *uid =
+        dc_wr_knows_objects(restore) ? dc_json_str(x->volume, "replacedUID") : dc_uid(x->claim);
+
+    dc_destroy_unchanged(out, DC_KUBE_PVC, x->claim, dc_user_order(restore, uid));
+}
 
 static json_t *make_volume_patch(const json_t *restore, const struct dc_wr_objects *x,
                                  enum dc_wr_step step)
 {
     if (step == DC_WR_RESERVE)
         return dc_wr_volume_reserve_patch(restore, x->volume, x->pv);
-    if (step == DC_WR_DROP)
-        return dc_wr_volume_drop_patch(restore, x->volume, x->pv);
+    if (step == DC_WR_DROP || step == DC_WR_SET_ASIDE)
+        return dc_wr_volume_drop_patch(restore, x->volume, x->pv, x->permit);
     return dc_wr_volume_policy_patch(
-        restore, x->pv,
+        x->pv,
         step == DC_WR_KEEP ? "Retain" : dc_json_text_or_empty(x->volume, "reclaimPolicy"));
 }
 
@@ -57,16 +68,18 @@ static void add_step(struct dc_outcome *out, const struct dc_wr_observation *s, 
         dc_wr_keep_written_volume(out, x->old_pv, x->claim);
     } else if (step == DC_WR_KEEP_OLD) {
         dc_wr_keep_old_volume(out, x->old_pv, x->claim);
-    } else if (step == DC_WR_SET_ASIDE) {
-        dc_keep_volume(out, x->pv, DC_KEPT_MAYBE_USED, "");
+    } else if (step == DC_WR_SET_ASIDE && !x->permit.may_release) {
+        dc_keep_volume(out, x->pv, x->permit.keep_reason, "");
     } else if (step == DC_WR_MARK_DATA_VOLUME) {
         add_request(out, DC_KUBE_MERGE_PATCH, dc_ref_of(DC_KUBE_DATAVOLUME, x->data_volume),
                     dc_wr_data_volume_patch(x->data_volume));
-    } else if (step == DC_WR_DELETE_OLD || step == DC_WR_DELETE_COPY) {
-        add_delete_claim(out, s->restore, step == DC_WR_DELETE_OLD ? x->claim : x->copy);
+    } else if (step == DC_WR_DELETE_OLD) {
+        delete_old_claim(out, s->restore, x);
+    } else if (step == DC_WR_DELETE_COPY) {
+        dc_destroy_unchanged(out, DC_KUBE_PVC, x->copy, cover_own_objects(s->restore));
     } else if (step == DC_WR_CREATE) {
         dc_create_claim(s->view, NULL, dc_wr_claim_make(s->restore, x->volume), out);
-    } else {
+    } else if (step != DC_WR_STEP_UNKNOWN) {
         add_request(out, DC_KUBE_JSON_PATCH, dc_ref_of(DC_KUBE_PV, x->pv),
                     make_volume_patch(s->restore, x, step));
     }
@@ -89,7 +102,7 @@ static void add_for_volume(struct dc_outcome *out, const struct dc_wr_observatio
     if (plan->action == DC_WR_STEP && dc_wr_next_step(&s->observed, i) == plan->step)
         add_step(out, s, i, plan->step);
     else if (plan->action == DC_WR_DISCARD && v->copy.exists && !v->copy.deleting)
-        add_delete_claim(out, s->restore, x->copy);
+        add_step(out, s, i, DC_WR_DELETE_COPY);
     else if (plan->action == DC_WR_CREATE_DATA_VOLUMES)
         add_data_volume(out, s, i);
     else if (plan->action == DC_WR_OWN_STATE && dc_wr_is_unowned_state(x->claim, s->workload))
@@ -225,8 +238,7 @@ size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation
     else if (plan->action == DC_WR_TAKE_UNDO)
         add_create(out, s, DC_KUBE_WORKLOADSNAPSHOT, dc_wr_undo_make(s));
     else if (plan->action == DC_WR_DROP_UNDO)
-        dc_destroy(out, DC_KUBE_WORKLOADSNAPSHOT, s->undo,
-                   dc_user_order(s->restore, dc_uid(s->undo)));
+        dc_destroy(out, DC_KUBE_WORKLOADSNAPSHOT, s->undo, cover_own_objects(s->restore));
     else if (plan->action == DC_WR_UNLABEL_STATE)
         add_other_states(out, s);
     else

@@ -4,6 +4,7 @@
  * its plan.
  */
 #pragma once
+#include "base/volume/permit.h"
 #include "restores/plan.h"
 #include "runtime/frame/controller.h"
 
@@ -74,7 +75,7 @@ bool dc_wr_pod_holds(const json_t *pod, const char *claim);
 /* Returns true if stopping the workload removes the pod. `workload` may be NULL. */
 bool dc_wr_pod_ends_with(const json_t *pod, const json_t *workload);
 
-/* --- observe.c: gathering the plan's input --- */
+/* --- observe.c and observe_volume.c: gathering the plan's input --- */
 
 /*
  * The plan's input and the objects behind it. `found` has these keys, where the objects exist:
@@ -92,8 +93,9 @@ struct dc_wr_observation {
     struct dc_wr_objects {
         const json_t *volume; /* The entry of status.volumes. */
         const json_t *copy, *claim, *data_volume;
-        const json_t *pv;     /* The new PV, once it is populated. */
-        const json_t *old_pv; /* The PV of the PVC that is replaced. */
+        const json_t *pv;        /* The new PV, once it is populated. */
+        const json_t *old_pv;    /* The PV of the PVC that is replaced. */
+        struct dc_permit permit; /* What the restore may do with the new PV. */
     } objects[DC_WS_VOLUMES];
     struct dc_wr_volume volumes[DC_WS_VOLUMES];
     const json_t *undo; /* This restore's undo snapshot, or NULL. */
@@ -108,6 +110,8 @@ struct dc_wr_observation {
 void dc_wr_observe(const json_t *restore, const json_t *found,
                    const struct dc_wr_memory *memory, struct dc_wr_observation *ret);
 void dc_wr_observation_done(struct dc_wr_observation *s);
+/* Fills s->objects[i] and s->volumes[i] for `volume`, an entry of status.volumes. */
+void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observation *s);
 
 /*
  * Returns true if the status records the UIDs of the replaced objects and whether the workload

@@ -38,10 +38,10 @@ struct dc_evidence dc_user_order(const json_t *order, const char *uid)
     return (struct dc_evidence){.ground = DC_USER_ORDER, .ns = dc_namespace(order), .uid = uid};
 }
 
-struct dc_evidence dc_retention(const json_t *schedule, const char *label, const char *value)
+struct dc_evidence dc_retention(const json_t *owner, const char *label, const char *value)
 {
     return (struct dc_evidence){
-        .ground = DC_LABELLED, .ns = dc_namespace(schedule), .label = label, .value = value};
+        .ground = DC_LABELLED, .ns = dc_namespace(owner), .label = label, .value = value};
 }
 
 /* Compares two identifiers. A missing or empty identifier matches nothing. */

@@ -19,9 +19,10 @@
     "{\"labels\":{\"app\":\"db\"}},\"spec\":{\"resources\":{\"requests\":{\"storage\":"       \
     "\"1Gi\"}}}}}]}}"
 #define NOTED ",\"volumeName\":\"pv\",\"reclaimPolicy\":\"Delete\""
-#define CLAIM(name, phase, volume)                                                  \
-    "{\"metadata\":{\"name\":\"" name "\",\"uid\":\"" name                          \
-    "\"},\"spec\":{\"dataSourceRef\":{\"kind\":\"Clone\"},\"volumeName\":\"" volume \
+#define CLAIM(name, phase, volume)                                                             \
+    "{\"metadata\":{\"name\":\"" name "\",\"uid\":\"" name "\",\"labels\":{\"" DC_WR_LABEL_UID \
+    "\":\"u\"}"                                                                                \
+    "},\"spec\":{\"dataSourceRef\":{\"kind\":\"Clone\"},\"volumeName\":\"" volume              \
     "\"},\"status\":{\"phase\":\"" phase "\"}}"
 #define PV(policy, claim)                                                                      \
     "{\"pv\":{\"metadata\":{\"name\":\"pv\",\"uid\":\"p\"},\"spec\":{"                         \

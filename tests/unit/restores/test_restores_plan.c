@@ -69,6 +69,7 @@ static void observe_volume(const struct world *w, const struct volume *v, size_t
                    .reserved = v->reserved,
                    .settled = !v->kept,
                    .disposable = !v->claim_bound,
+                   .handed_over = v->claim_bound,
                    .dropped = !v->kept && !v->reserved}};
 }
 
@@ -86,6 +87,7 @@ static void observe(const struct world *w, struct dc_wr_volume volumes[VOLUMES],
         .replacing = w->replacing,
         .user = w->replicas > 0 ? "pod" : "",
         .workload = w->template_restored ? DC_WR_RESTORED : DC_WR_DIFFERENT,
+        .revisions = DC_WR_REVISIONS_DONE,
         .replicas = w->replicas,
         .wanted = w->wanted,
         .stops = true,

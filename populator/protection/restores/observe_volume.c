@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * restores/observe_volume.c - decides which PVCs and PVs belong to one volume of a restore, and
+ * which of them the restore may delete. These functions are pure.
+ */
+#include "restores/restores.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "restores/objects.h"
+#include "runtime/names.h"
+#include "runtime/storage/kept_volume.h"
+#include "runtime/storage/private_storage.h"
+
+#define POLICY "spec.persistentVolumeReclaimPolicy"
+
+const json_t *dc_wr_find_named(const json_t *objects, const char *name)
+{
+    const json_t *object;
+    size_t i;
+
+    json_array_foreach (objects, i, object)
+        if (dc_json_text_is(object, "metadata.name", name))
+            return object;
+    return NULL;
+}
+
+static const json_t *find_in(const struct dc_wr_observation *s, const char *list,
+                             const char *name)
+{
+    return dc_wr_find_named(json_object_get(s->found, list), name);
+}
+
+static bool is_bound(const json_t *claim)
+{
+    return dc_json_text_is(claim, "status.phase", "Bound");
+}
+
+bool dc_wr_knows_objects(const json_t *restore)
+{
+    return dc_json_at(restore, "status.stopped") != NULL;
+}
+
+const char *dc_wr_volume_name(const json_t *volume, const json_t *claims)
+{
+    const char *noted = dc_json_str(volume, "volumeName");
+    const json_t *copy = dc_wr_find_named(claims, dc_json_text_or_empty(volume, "copyName"));
+
+    return noted ? noted : is_bound(copy) ? dc_json_str(copy, "spec.volumeName") : NULL;
+}
+
+/* --- The temporary PVC --- */
+
+/*
+ * Returns true if Decant populated the PV for this restore. Being bound is not enough, because
+ * Kubernetes may bind any matching free PV. Users cannot forge the annotation, since it is on
+ * the PV.
+ */
+static bool is_filled(const struct dc_wr_observation *s, const json_t *volume, const json_t *pv)
+{
+    const char *from = dc_json_annotation(pv, DC_NOTE_POPULATED_FROM);
+    char expected[DC_CLAIM_TEXT_SIZE];
+
+    (void)snprintf(expected, sizeof expected, "%s/%s",
+                   dc_json_text_or_empty(s->restore, "metadata.namespace"),
+                   dc_json_text_or_empty(volume, "copyName"));
+    return from && strcmp(from, expected) == 0;
+}
+
+static bool is_own_copy(const json_t *restore, const json_t *claim)
+{
+    const char *uid = dc_json_label(claim, DC_WR_LABEL_UID);
+
+    return uid && strcmp(uid, dc_uid(restore)) == 0 &&
+           dc_json_text_is(claim, "spec.dataSourceRef.kind", "Clone");
+}
+
+static bool is_clone_of(const json_t *clone, const json_t *volume)
+{
+    return dc_json_text_is(clone, "spec.source.kind", "VolumeSnapshot") &&
+           dc_json_text_is(clone, "spec.source.namespace", "") &&
+           dc_json_text_is(clone, "spec.source.name",
+                           dc_json_text_or_empty(volume, "volumeSnapshotName"));
+}
+
+/*
+ * Returns the Population owned by this PVC, ignoring one left by an earlier PVC of the same
+ * name.
+ */
+static const json_t *find_population(const struct dc_wr_observation *s, const json_t *copy)
+{
+    const json_t *population = copy ? find_in(s, "populations", dc_name(copy)) : NULL;
+
+    return dc_json_find(dc_json_at(population, "metadata.ownerReferences"), "uid", dc_uid(copy))
+               ? population
+               : NULL;
+}
+
+static const json_t *find_populated(const json_t *population)
+{
+    return dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated");
+}
+
+static const char *find_problem(const struct dc_wr_observation *s,
+                                const struct dc_wr_objects *x, const json_t *pv)
+{
+    const json_t *population = find_population(s, x->copy);
+    const json_t *snapshot = json_object_get(s->found, "snapshot");
+    const json_t *clone = find_in(s, "clones", dc_json_text_or_empty(x->volume, "copyName"));
+
+    if (pv && !is_filled(s, x->volume, pv))
+        return "its copy is bound to a PersistentVolume that was not populated from the "
+               "snapshot; remove Available PVs of that StorageClass";
+    if (x->copy && !is_own_copy(s->restore, x->copy))
+        return "somebody else has created the PVC of its copy";
+    if (clone && !is_clone_of(clone, x->volume))
+        return "the Clone of its copy references a source other than the snapshot";
+    if (dc_json_text_is(x->copy, "status.phase", "Lost"))
+        return "its new volume was deleted";
+    if (is_bound(x->copy))
+        return "";
+    if (dc_json_text_is(find_populated(population), "reason", "CloneSourceNotFound") &&
+        (!dc_json_bool(snapshot, "status.readyToUse") || dc_json_is_deleting(snapshot)))
+        return "the snapshot was deleted before the volume was copied";
+    if (!dc_json_text_is(population, "status.phase", "Failed"))
+        return "";
+    const char *error = dc_json_text_or_empty(population, "status.lastError");
+    return error[0] ? error : "its copy has failed";
+}
+
+/*
+ * Returns what the copy is waiting for, or "". Progress messages are omitted because they
+ * change constantly.
+ */
+static const char *find_wait(const struct dc_wr_observation *s, const json_t *copy)
+{
+    const json_t *population = find_population(s, copy);
+    const char *message = dc_json_text_or_empty(find_populated(population), "message");
+
+    if (copy && !message[0])
+        return "waiting for its temporary PVC restore-*";
+    if (dc_json_text_is(population, "status.phase", "Filling") &&
+        !dc_json_text_is(population, "status.lastError", message))
+        return "";
+    return message;
+}
+
+/* --- The user's PVC and the new PV --- */
+
+static void observe_claim(const struct dc_wr_observation *s, const struct dc_wr_objects *x,
+                          struct dc_wr_volume *ret)
+{
+    const char *pv = dc_json_str(x->volume, "volumeName");
+
+    ret->claim.refilled = x->data_volume && !dc_json_is_deleting(x->data_volume) &&
+                          !dc_json_annotation(x->data_volume, DC_NOTE_CDI_PRE_POPULATED);
+    if (!x->claim) {
+        ret->claim.is = DC_WR_NO_CLAIM;
+        return;
+    }
+    ret->claim.deleting = dc_json_is_deleting(x->claim);
+    if (pv && dc_json_text_is(x->claim, "spec.volumeName", pv)) {
+        ret->claim.is = DC_WR_NEW_CLAIM;
+        ret->claim.bound =
+            is_bound(x->claim) && dc_json_text_is(x->pv, "spec.claimRef.uid", dc_uid(x->claim));
+        return;
+    }
+    ret->claim.is = !dc_wr_knows_objects(s->restore) ||
+                            dc_json_text_is(x->volume, "replacedUID", dc_uid(x->claim))
+                        ? DC_WR_OLD
+                        : DC_WR_FOREIGN_CLAIM;
+    ret->claim.bound = !dc_json_text_is(x->claim, "spec.volumeName", "");
+}
+
+/*
+ * Returns false if an administrator has given the PV to another PVC, or if its deletion has
+ * begun.
+ */
+static bool is_available(const struct dc_wr_observation *s, const json_t *volume,
+                         const json_t *pv)
+{
+    const json_t *ref = dc_json_at(pv, "spec.claimRef");
+    bool released = dc_json_text_is(pv, "status.phase", "Released") ||
+                    dc_json_text_is(pv, "status.phase", "Failed");
+
+    return !dc_json_is_deleting(pv) && !(released && dc_json_text_is(pv, POLICY, "Delete")) &&
+           dc_json_text_is(ref, "namespace",
+                           dc_json_text_or_empty(s->restore, "metadata.namespace")) &&
+           (dc_json_text_is(ref, "name", dc_json_text_or_empty(volume, "copyName")) ||
+            dc_json_text_is(ref, "name", dc_json_text_or_empty(volume, "claimName")));
+}
+
+/* A restore of etcd can hide that the WorkloadRestore finished, and that the new PV was used. */
+static struct dc_permit judge_new_volume(const struct dc_wr_observation *s,
+                                         const struct dc_wr_objects *x, bool is_handed_over)
+{
+    const bool is_ours = is_filled(s, x->volume, x->pv) && !is_handed_over;
+    const bool may_be_used = dc_json_annotation(s->restore, DC_NOTE_ETCD_RESTORED) ||
+                             dc_json_annotation(x->pv, DC_NOTE_KEPT);
+    const struct dc_volume_facts facts = {
+        .uid = dc_uid(x->pv),
+        .holder = is_ours ? DC_HOLDER_DECANT : DC_HOLDER_OTHER,
+        .history = may_be_used ? DC_HISTORY_MAYBE_USED : DC_HISTORY_UNUSED,
+        .storage =
+            dc_volume_is_private(x->pv, NULL, false) ? DC_STORAGE_PRIVATE : DC_STORAGE_UNKNOWN,
+        .deletes_by_default = dc_json_text_is(x->volume, "reclaimPolicy", "Delete"),
+    };
+
+    return dc_judge_volume(&facts);
+}
+
+static void observe_pv(const struct dc_wr_observation *s, struct dc_wr_objects *x,
+                       struct dc_wr_volume *ret)
+{
+    bool named = dc_json_text_is(x->pv, "spec.claimRef.name", ret->name);
+    bool taken = !dc_json_text_is(x->pv, "spec.claimRef.uid", "");
+
+    if (!x->pv)
+        return;
+    ret->volume.exists = true;
+    ret->volume.kept = dc_json_text_is(x->pv, POLICY, "Retain");
+    ret->volume.reserved =
+        named && !(taken && dc_json_text_is(x->pv, "status.phase", "Released"));
+    ret->volume.settled =
+        dc_json_text_is(x->pv, POLICY, dc_json_text_or_empty(x->volume, "reclaimPolicy"));
+    x->permit = judge_new_volume(s, x, named && taken);
+    ret->volume.disposable = x->permit.may_delete;
+    ret->volume.handed_over = named && taken;
+    /* A reserved PV that may contain the user's data stays reserved for the user's PVC. */
+    ret->volume.set_aside =
+        (!taken && !x->permit.may_release) || dc_json_annotation(x->pv, DC_NOTE_KEPT);
+    ret->volume.dropped = taken && dc_json_text_is(x->pv, POLICY, "Delete");
+}
+
+void dc_wr_observe_volume(const json_t *volume, size_t i, struct dc_wr_observation *s)
+{
+    const json_t *pvs = json_object_get(s->found, "volumes");
+    const char *copy_name = dc_json_text_or_empty(volume, "copyName");
+    const char *name = dc_json_text_or_empty(volume, "claimName");
+    const char *pv_name = dc_wr_volume_name(volume, json_object_get(s->found, "claims"));
+    const json_t *pv = pv_name ? json_object_get(pvs, pv_name) : NULL;
+    bool noted = json_object_get(volume, "volumeName") != NULL;
+    struct dc_wr_objects *x = &s->objects[i];
+    struct dc_wr_volume *v = &s->volumes[i];
+
+    *x = (struct dc_wr_objects){
+        .volume = volume,
+        .copy = find_in(s, "claims", copy_name),
+        .claim = find_in(s, "claims", name),
+        .data_volume = find_in(s, "dataVolumes", name),
+        .pv = is_available(s, volume, pv) && (noted || is_filled(s, volume, pv)) ? pv : NULL,
+    };
+    *v = (struct dc_wr_volume){
+        .name = name,
+        .copy = {.exists = is_own_copy(s->restore, x->copy),
+                 .deleting = dc_json_is_deleting(x->copy),
+                 .bound = is_bound(x->copy),
+                 .lacks_clone = !find_in(s, "clones", copy_name),
+                 .problem = find_problem(s, x, pv),
+                 .wait = find_wait(s, x->copy)},
+        .noted = noted,
+    };
+    observe_claim(s, x, v);
+    observe_pv(s, x, v);
+    if (v->claim.is == DC_WR_OLD)
+        x->old_pv = json_object_get(pvs, dc_json_text_or_empty(x->claim, "spec.volumeName"));
+    if (!dc_json_text_is(x->old_pv, "spec.claimRef.uid", dc_uid(x->claim)))
+        return;
+    v->claim.endangers_writes =
+        dc_wr_endangers_writes(x->old_pv, json_object_get(s->found, "pods"));
+    v->claim.endangers_snapshots =
+        dc_wr_endangers_snapshots(x->old_pv, json_object_get(s->found, "classes"));
+}

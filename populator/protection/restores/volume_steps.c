@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+/* restores/volume_steps.c - decides the next step in replacing one PVC, or in rolling back. */
+#include "restores/plan.h"
+
+bool dc_wr_is_volume_lost(const struct dc_wr_volume *v)
+{
+    return v->noted && !v->volume.exists;
+}
+
+const struct dc_wr_volume *dc_wr_find_lost_volume(const struct dc_wr_observed *o)
+{
+    for (size_t i = 0; i < o->n_volumes; i++)
+        if (dc_wr_is_volume_lost(&o->volumes[i]))
+            return &o->volumes[i];
+    return NULL;
+}
+
+bool dc_wr_is_rolling_back(const struct dc_wr_observed *o)
+{
+    return o->phase == DC_WR_FAILED || (o->deleting && !o->replacing);
+}
+
+/*
+ * Returns the cleanup step for the new PV of a failed or cancelled restore, which may still be
+ * set to Retain. A disposable PV is deleted; any other is kept or gets its reclaim policy back.
+ */
+static enum dc_wr_step return_volume(const struct dc_wr_volume *v)
+{
+    if (!v->noted || !v->volume.exists)
+        return DC_WR_DONE;
+    if (v->volume.disposable)
+        return v->volume.dropped ? DC_WR_DONE : DC_WR_DROP;
+    if (!v->volume.handed_over)
+        return v->volume.set_aside ? DC_WR_DONE : DC_WR_SET_ASIDE;
+    return v->volume.settled ? DC_WR_DONE : DC_WR_SETTLE;
+}
+
+static enum dc_wr_step replace_claim(const struct dc_wr_volume *v)
+{
+    enum dc_wr_step remove = v->claim.deleting ? DC_WR_WAIT_FOR_OLD : DC_WR_DELETE_OLD;
+
+    if (v->claim.is == DC_WR_FOREIGN_CLAIM)
+        return DC_WR_WAIT_FOR_FOREIGN;
+    if (v->claim.endangers_snapshots)
+        return DC_WR_KEEP_OLD;
+    if (v->claim.refilled)
+        return DC_WR_MARK_DATA_VOLUME;
+    /* An unbound old PVC would bind to the reserved PV, so delete it first. */
+    if (v->claim.is == DC_WR_OLD && !v->claim.bound)
+        return remove;
+    if (v->copy.exists)
+        return v->copy.deleting ? DC_WR_WAIT_FOR_VOLUME : DC_WR_DELETE_COPY;
+    if (!v->volume.reserved)
+        return DC_WR_RESERVE;
+    return v->claim.is == DC_WR_OLD ? remove : DC_WR_CREATE;
+}
+
+static enum dc_wr_step finish_claim(const struct dc_wr_volume *v)
+{
+    if (!v->volume.reserved && !v->claim.deleting)
+        return DC_WR_RESERVE;
+    if (!v->claim.bound || v->claim.deleting)
+        return DC_WR_WAIT_FOR_CLAIM;
+    return v->volume.settled ? DC_WR_DONE : DC_WR_SETTLE;
+}
+
+enum dc_wr_step dc_wr_next_step(const struct dc_wr_observed *o, size_t i)
+{
+    const struct dc_wr_volume *v = &o->volumes[i];
+    bool intact = v->claim.is == DC_WR_OLD && !v->claim.deleting;
+
+    if (v->claim.is == DC_WR_CLAIM_UNKNOWN)
+        return DC_WR_STEP_UNKNOWN;
+    if (dc_wr_is_rolling_back(o))
+        return return_volume(v);
+    /* If a new PV is lost, the restore cannot complete, so keep the remaining old PVCs. */
+    if (o->replacing && (dc_wr_is_volume_lost(v) || (intact && dc_wr_find_lost_volume(o))))
+        return DC_WR_DONE;
+    if (v->claim.is == DC_WR_NEW_CLAIM && o->replacing)
+        return finish_claim(v);
+    if (!v->noted && v->copy.bound)
+        return DC_WR_NOTE;
+    if (!v->noted)
+        return v->copy.exists && !v->copy.lacks_clone ? DC_WR_WAIT_FOR_COPY : DC_WR_COPY;
+    if (!v->volume.kept)
+        return DC_WR_KEEP;
+    if (o->undo.phase == DC_WR_UNDO_READY && v->claim.endangers_writes)
+        return DC_WR_KEEP_WRITTEN;
+    return o->replacing ? replace_claim(v) : DC_WR_COMPLETE;
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+/* restore_scene.h - a restore whose copy is complete, and whose workload is stopped. */
+#pragma once
+#include "lib/scene.h"
+#include "restores/objects.h"
+#include "restores/restores.h"
+#include "runtime/storage/kept_volume.h"
+#include "runtime/storage/private_storage.h"
+#include "runtime/storage/traits.h"
+
+#define POLICY "persistentVolumeReclaimPolicy="
+#define VOLUME "r.status.volumes.0."
+
+/* The PVC `data` has the PV `old`, and the temporary PVC `copy` has the PV `new`. */
+#define RESTORE                                                                             \
+    "r.kind=WorkloadRestore r.metadata.finalizers=['" DC_WR_FINALIZER "'] "                 \
+    "r.spec.target={'kind':'StatefulSet','name':'db'} "                                     \
+    "r.spec.targetReadinessPolicy=StopTarget "                                              \
+    "r.status={'phase':'InProgress','stopped':true,'targetUID':'db','replicas':1} "         \
+    "r.status.workload={'kind':'StatefulSet','spec':{'template':{}}} "                      \
+    "r.status.volumes=[{'claimName':'data','replacedUID':'data','copyName':'copy', "        \
+    "'volumeSnapshotName':'vs','volumeName':'new','reclaimPolicy':'Delete', "               \
+    "'claim':{'spec':{}}}] db.kind=StatefulSet "                                            \
+    "db.spec.template.spec.volumes=[{'persistentVolumeClaim':{'claimName':'data'}}] "       \
+    "snapshot.kind=WorkloadSnapshot snapshot.status.readyToUse=true "                       \
+    "data.kind=PersistentVolumeClaim data.spec.volumeName=old data.status.phase=Bound "     \
+    "copy.kind=PersistentVolumeClaim copy.spec.volumeName=new copy.status.phase=Bound "     \
+    "copy#" DC_WR_LABEL_UID "=r copy.spec.dataSourceRef.kind=Clone "                        \
+    "clone.kind=Clone clone.metadata.name=copy "                                            \
+    "clone.spec.source={'kind':'VolumeSnapshot','name':'vs'} "                              \
+    "old.kind=PersistentVolume old.spec." POLICY "Delete old@" DC_NOTE_PROVISIONED_BY "=d " \
+    "old.spec.claimRef={'namespace':'n','name':'data','uid':'data'} "                       \
+    "new.kind=PersistentVolume new.spec." POLICY "Retain new@" DC_NOTE_POPULATED_FROM       \
+    "=n/copy "                                                                              \
+    "new.spec.claimRef={'namespace':'n','name':'copy','uid':'copy'} "
+
+#define REPLACING "r.status.replacing=true "
+#define RESERVED  "copy=null new.spec.claimRef={'namespace':'n','name':'data'} "
+#define REBOUND   RESERVED "data.spec.volumeName=new data.metadata.uid=c new.spec.claimRef.uid=c "
+#define POD                                \
+    "pod.kind=Pod pod.spec.nodeName=node " \
+    "pod.spec.volumes=[{'persistentVolumeClaim':{'claimName':'data'}}] "
+
+/* The key `memory` of the scene describes the controller's in-memory state. */
+static inline void observe_restore(struct scene *s, struct dc_wr_observation *ret)
+{
+    static struct dc_wr_memory memory;
+    json_t *found = json_pack(
+        "{so so so so so so so sO* sO* sO s{sO*}}", "claims", scene_list(s, DC_KUBE_PVC),
+        "pods", scene_list(s, DC_KUBE_POD), "clones", scene_list(s, DC_KUBE_CLONE),
+        "populations", scene_list(s, DC_KUBE_POPULATION), "dataVolumes",
+        scene_list(s, DC_KUBE_DATAVOLUME), "classes", scene_list(s, DC_KUBE_STORAGECLASS),
+        "restores", scene_list(s, DC_KUBE_WORKLOADRESTORE), "snapshot",
+        scene_get(s, "snapshot"), "workload", scene_get(s, "db"), "volumes", s->objects,
+        "undos", "r-undo-r", scene_get(s, "undo"));
+
+    memory = (struct dc_wr_memory){
+        .verdict = dc_json_bool(s->objects, "memory.untried") ? DC_WR_UNTRIED : DC_WR_PASSED,
+        .undo_overdue = dc_json_bool(s->objects, "memory.overdue")};
+    (void)snprintf(memory.undo_refusal, sizeof memory.undo_refusal, "%s",
+                   dc_json_text_or_empty(s->objects, "memory.refusal"));
+    dc_wr_observe(scene_get(s, "r"), dc_view_hold(s->view, found), &memory, ret);
+    ret->view = s->view;
+}

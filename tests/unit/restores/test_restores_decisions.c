@@ -1,0 +1,388 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_restores_decisions.c - when a restore replaces data, succeeds, fails and rolls back. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "base/text/text.h"
+#include "decant/cleanup.h"
+#include "restores/plan.h"
+
+/* `facts` is a list of words, and `ending` is the end of the condition's message. */
+struct row {
+    const char *volumes, *facts, *decision, *ending;
+};
+
+/*
+ * One letter describes a volume:
+ *
+ *   n  no copy yet     p  copy pending     w  copy waiting     e  copy failed    b  copy bound
+ *   k  PV not retained c  copied           u  copy unbound     x  copy deleting  r  PV reserved
+ *   o  old PVC going   a  new PVC unbound  d  done             l  new PV lost    f  foreign PVC
+ *   F  foreign PVC, and no copy            X  pending copy deleting
+ */
+static struct dc_wr_volume make_volume(char is, const char *name)
+{
+    return (struct dc_wr_volume){
+        .name = name,
+        .copy = {.exists = strchr("pwebkcuxXlf", is),
+                 .deleting = strchr("xX", is),
+                 .bound = strchr("bkcxlf", is),
+                 .problem = is == 'e' ? "broken" : "",
+                 .wait = strchr("wbu", is) ? "slow" : ""},
+        .claim = {.is = strchr("ad", is)   ? DC_WR_NEW_CLAIM
+                        : strchr("fF", is) ? DC_WR_FOREIGN_CLAIM
+                                           : DC_WR_OLD,
+                  .deleting = is == 'o',
+                  .bound = is != 'a'},
+        .noted = !strchr("npwebFX", is),
+        .volume = {.exists = is != 'l',
+                   .kept = is != 'k',
+                   .reserved = strchr("road", is),
+                   .settled = is == 'd',
+                   .disposable = is != 'd',
+                   .handed_over = is == 'd'},
+    };
+}
+
+static bool has_word(const char *words, const char *word)
+{
+    const size_t len = strlen(word);
+
+    for (const char *at = words; (at = strstr(at, word)); at++)
+        if ((at == words || at[-1] == ' ') && (at[len] == ' ' || !at[len]))
+            return true;
+    return false;
+}
+
+#define IS(word)   has_word(facts, word)
+#define TEXT(word) (IS(word) ? word : "")
+
+static struct dc_wr_memory make_memory(const char *facts)
+{
+    struct dc_wr_memory m = {.verdict = IS("passed")    ? DC_WR_PASSED
+                                        : IS("denied")  ? DC_WR_DENIED
+                                        : IS("invalid") ? DC_WR_INVALID
+                                                        : DC_WR_UNTRIED,
+                             .stops = IS("restarted") ? DC_WR_STOPS : 0};
+
+    (void)snprintf(m.refusal, sizeof m.refusal, "%s", TEXT("error"));
+    (void)snprintf(m.undo_refusal, sizeof m.undo_refusal, "%s", TEXT("undo-refused"));
+    return m;
+}
+
+static struct dc_wr_observed make_facts(const char *facts)
+{
+    return (struct dc_wr_observed){
+        .phase = dc_wr_phase_of(IS("new")         ? dc_wr_phase_name(DC_WR_NEW)
+                                : IS("failed")    ? "Failed"
+                                : IS("succeeded") ? "Succeeded"
+                                                  : dc_wr_phase_name(DC_WR_IN_PROGRESS)),
+        .held = !IS("no-finalizer"),
+        .deleting = IS("deleting"),
+        .abandoned = IS("terminating"),
+        .replacing = IS("replacing"),
+        .rival = {TEXT("rival"), IS("first")},
+        .user = TEXT("pod"),
+        .stranger = TEXT("unrelated"),
+        .workload = IS("absent")      ? DC_WR_MISSING
+                    : IS("going")     ? DC_WR_DELETING
+                    : IS("foreign")   ? DC_WR_FOREIGN
+                    : IS("different") ? DC_WR_DIFFERENT
+                                      : DC_WR_RESTORED,
+        .revisions = IS("no-revision")        ? DC_WR_REVISIONS_MISSING
+                     : IS("foreign-revision") ? DC_WR_REVISIONS_FOREIGN
+                     : IS("unowned-revision") ? DC_WR_REVISIONS_UNOWNED
+                                              : DC_WR_REVISIONS_DONE,
+        .machine = {IS("old-state"), IS("unowned-state"), IS("no-dv")},
+        .warning = IS("warning") ? "warning" : NULL,
+        .missing = TEXT("secret"),
+        .not_restored = TEXT("extra"),
+        .replicas = IS("runs") || IS("scaled"),
+        .wanted = IS("ran"),
+        .runs = IS("runs"),
+        .stops = !IS("may-not-stop"),
+        .stopped = IS("stopped"),
+        .deletes_claims = {IS("scale-deletes"), IS("scale-deleted")},
+        .undo = {.phase = IS("taking")    ? DC_WR_UNDO_TAKING
+                          : IS("skipped") ? DC_WR_UNDO_SKIPPED
+                                          : DC_WR_UNDO_NONE,
+                 .wanted = IS("undo"),
+                 .required = IS("required"),
+                 .exists = IS("exists"),
+                 .deleting = IS("undo-going"),
+                 .ready = IS("ready"),
+                 .name = "u",
+                 .problem = TEXT("problem")},
+        .reason = "Same",
+        .message = "same",
+    };
+}
+
+static bool check_row(const struct row *row)
+{
+    static const char *const actions[] = {
+        [DC_WR_REST] = "",
+        [DC_WR_BEGIN] = " begin",
+        [DC_WR_STEP] = " step",
+        [DC_WR_HOLD] = " hold",
+        [DC_WR_TRY] = " try",
+        [DC_WR_STOP] = " stop",
+        [DC_WR_TAKE_UNDO] = " take",
+        [DC_WR_DROP_UNDO] = " drop",
+        [DC_WR_CREATE_REVISIONS] = " revisions",
+        [DC_WR_UNLABEL_STATE] = " unlabel",
+        [DC_WR_CREATE_DATA_VOLUMES] = " dv",
+        [DC_WR_CREATE_WORKLOAD] = " create",
+        [DC_WR_UPDATE_WORKLOAD] = " update",
+        [DC_WR_START] = " start",
+        [DC_WR_OWN_REVISIONS] = " own-revisions",
+        [DC_WR_OWN_STATE] = " own-state",
+        [DC_WR_DISCARD] = " discard",
+        [DC_WR_RELEASE] = " release",
+    };
+    static const char *const phases[] = {" new", " resumes", " SUCCEEDS", " FAILS"};
+    static const char *const undos[] = {" no-undo", " taking", " ready", " skipped"};
+    static const char *const names[] = {"A", "B", "C"};
+    const struct dc_wr_memory memory = make_memory(row->facts);
+    struct dc_wr_observed o = make_facts(row->facts);
+    struct dc_wr_volume volumes[DC_LEN(names)];
+    struct dc_wr_plan p;
+    char got[200];
+
+    o.memory = &memory;
+    o.volumes = volumes;
+    for (; row->volumes[o.n_volumes]; o.n_volumes++)
+        volumes[o.n_volumes] = make_volume(row->volumes[o.n_volumes], names[o.n_volumes]);
+    /* A loop that reads beyond the last volume finds one that changes its result. */
+    volumes[o.n_volumes] = (struct dc_wr_volume){
+        .name = "",
+        .copy = {
+            .exists = true, .bound = row->volumes[0] == 'n', .problem = "end", .wait = "end"}};
+    dc_wr_plan_next(&o, &p);
+    (void)snprintf(got, sizeof got, "%s%s%s%s%s%s%s", p.reason,
+                   p.phase == o.phase ? "" : phases[p.phase],
+                   p.replacing == o.replacing ? "" : " REPLACES", actions[p.action],
+                   p.stopped ? " stopped" : "", p.undo == o.undo.phase ? "" : undos[p.undo],
+                   p.polls ? " polls" : "");
+    /* A ^ in the expected ending marks the start of the message. */
+    dc_autofree char *message = dc_asprintf("^%s", p.message);
+
+    if (strcmp(got, row->decision) == 0 && dc_ends_with(message, row->ending))
+        return true;
+    print_error("%s, %s: %s: %s\n", row->volumes, row->facts, got, p.message);
+    return false;
+}
+
+static void check_rows(const struct row *rows, size_t n)
+{
+    bool passed = true;
+
+    for (size_t i = 0; i < n; i++)
+        passed &= check_row(&rows[i]);
+    assert_true(passed);
+}
+
+#define UNCHANGED                                                                              \
+    ". The workload and its PVCs are unchanged; create the restore again when the problem is " \
+    "solved"
+#define CANCEL "; to cancel, delete this restore"
+
+static void copying_begins_after_a_dry_run(void **state)
+{
+    static const struct row rows[] = {
+        {"n", "new", "Same begin", "^same"},
+        {"n", "new deleting", "Same", "^same"},
+        {"n", "no-finalizer error", "Same hold", "^same"},
+        {"n", "", "Copying try polls", "^0 of 1 volumes are copied"},
+        {"n", "error", "Copying try polls", "copied; error"},
+        {"n", "denied error", "Copying try polls", "until this is solved: error"},
+        {"n", "passed extra", "Copying step polls", "left unchanged: extra"},
+        {"n", "no-revision", "Copying revisions", "copied"},
+        {"pk", "", "Copying step polls", "^1 of 2 volumes are copied"},
+        {"p", "error", "Copying polls", "copied"},
+        {"cb", "", "Copying polls", "^2 of 2 volumes are copied"},
+        {"uw", "", "Copying polls", "^1 of 2 volumes are copied; copying B: slow" CANCEL},
+        {"ww", "", "Copying polls", "copied; copying A: slow" CANCEL},
+    };
+
+    (void)state;
+    check_rows(rows, DC_LEN(rows));
+}
+
+static void a_permanent_problem_fails_before_anything_is_replaced(void **state)
+{
+    static const struct row rows[] = {
+        {"ce", "passed", "CopyFailed FAILS", "B cannot be restored: broken" UNCHANGED},
+        {"l", "passed", "CopyFailed FAILS", "was deleted" UNCHANGED},
+        {"x", "passed", "CopyFailed FAILS", "solved"},
+        {"r", "passed", "CopyFailed FAILS", "solved"},
+        {"F", "passed", "ClaimExists FAILS", "solved"},
+        {"c", "passed foreign", "TargetExists FAILS", "solved"},
+        {"c", "passed foreign-revision", "Refused FAILS", "solved"},
+        {"c", "invalid", "Refused FAILS", "solved"},
+        {"c", "passed runs restarted", "TargetRestarted FAILS", "solved"},
+        {"c", "passed terminating", "NamespaceDeleted FAILS", "deleted"},
+        {"c", "passed rival first", "RestoreInProgress FAILS", "complete"},
+        {"c", "passed rival", "Copying polls", "status"},
+    };
+
+    (void)state;
+    check_rows(rows, DC_LEN(rows));
+}
+
+static void replacing_needs_a_dry_run_and_unused_pvcs(void **state)
+{
+    static const struct row rows[] = {
+        {"c", "", "Copying try", "replaced"},
+        {"c", "stopped", "Stopping try stopped", "replaced"},
+        {"c", "passed", "Replacing REPLACES", "replaced"},
+        {"c", "passed restarted", "Replacing REPLACES", "replaced"},
+        {"c", "passed going", "TargetDeleting polls", "finalizers"},
+        {"c", "runs undo exists", "Copying try", "replaced"},
+        {"c", "runs passed", "Stopping stop stopped", "stopped"},
+        {"c", "runs stopped", "Stopping stop stopped", "stopped"},
+        {"c", "runs may-not-stop", "TargetRuns polls", "to stop it"},
+        {"c", "runs may-not-stop scale-deletes", "TargetRuns polls", "its PVCs"},
+        {"c", "passed runs pod unrelated", "InUse polls", "its workload" CANCEL},
+        {"c", "stopped runs pod unrelated", "Stopping stop stopped", "stopped"},
+        {"c", "passed pod scale-deletes", "InUse polls", "delete it" CANCEL},
+        {"c", "passed pod scale-deleted", "InUse polls", "restore"},
+        {"c", "passed pod scale-deletes scale-deleted", "Stopping stop stopped", "stopped"},
+        {"c", "passed scale-deletes scale-deleted", "Replacing REPLACES", "replaced"},
+    };
+
+    (void)state;
+    check_rows(rows, DC_LEN(rows));
+}
+
+static void replacing_needs_the_undo_snapshot(void **state)
+{
+    static const struct row rows[] = {
+        {"c", "passed undo required", "Snapshotting take taking", "undone"},
+        {"c", "passed undo taking exists", "Snapshotting polls", "undone"},
+        {"c", "undo taking exists ready", "Snapshotting try", "replaced"},
+        {"c", "passed undo taking exists ready", "Replacing REPLACES ready", "replaced"},
+        {"c", "passed taking", "Replacing REPLACES no-undo", "replaced"},
+        {"c", "passed undo taking ready problem", "Snapshotting skipped", "undone"},
+        {"c", "passed undo taking ready problem required", "UndoFailed FAILS", "solved"},
+        {"c", "passed undo skipped exists", "Same drop", "same"},
+        {"c", "passed undo skipped exists undo-going", "Replacing REPLACES", "replaced"},
+        {"c", "passed undo skipped exists undo-refused", "Replacing REPLACES", "replaced"},
+        {"c", "passed undo taking exists ready scaled", "Same drop", "same"},
+        {"c", "passed undo taking exists ready runs may-not-stop", "Same drop", "same"},
+        {"c", "passed undo taking pod", "InUse no-undo polls", "restore"},
+    };
+
+    (void)state;
+    check_rows(rows, DC_LEN(rows));
+}
+
+static void an_old_pvc_is_not_deleted_while_it_is_used(void **state)
+{
+    static const struct row rows[] = {
+        {"c", "replacing pod", "Replacing step polls", "replaced"},
+        {"r", "replacing", "Replacing step polls", "replaced"},
+        {"r", "replacing deleting no-finalizer rival", "Replacing step polls", "replaced"},
+        {"r", "replacing rival first", "Replacing polls", "status"},
+        {"r", "replacing pod", "InUse polls", "delete it"},
+        {"r", "replacing pod unrelated", "InUse polls", "its workload"},
+        {"r", "replacing runs restarted", "TargetRestarted polls", "minute"},
+        {"xr", "replacing", "Replacing step polls", "replaced"},
+        {"dx", "replacing", "Replacing polls",
+         "B: waiting for Kubernetes to delete the temporary PVC"},
+        {"o", "replacing", "Replacing polls",
+         "A: waiting for Kubernetes to delete the old PVC"},
+        {"f", "replacing", "ClaimExists polls", "delete it"},
+        {"f", "replacing runs", "Stopping stop stopped", "stopped"},
+    };
+
+    (void)state;
+    check_rows(rows, DC_LEN(rows));
+}
+
+static void success_needs_every_volume_and_the_workload(void **state)
+{
+    static const struct row rows[] = {
+        {"dd", "replacing stopped", "Complete SUCCEEDS", "^the workload is restored"},
+        {"d", "replacing deleting denied ran", "Complete SUCCEEDS", "restored"},
+        {"d", "replacing warning", "Complete SUCCEEDS", "but warning"},
+        {"d", "replacing extra", "Complete SUCCEEDS", "unchanged: extra"},
+        {"d", "replacing secret", "Complete SUCCEEDS", "secret; create them"},
+        {"d", "replacing skipped problem", "Complete SUCCEEDS", "undone: problem"},
+        {"da", "replacing runs", "Replacing polls", "events"},
+        {"al", "replacing", "Replacing polls", "events"},
+        {"dl", "replacing", "VolumeLost FAILS", "workload"},
+        {"d", "replacing going", "TargetDeleting polls", "finalizers"},
+        {"d", "replacing foreign", "TargetExists FAILS", "as it is"},
+        {"d", "replacing old-state", "Definition unlabel", "workload"},
+        {"d", "replacing no-revision", "Definition revisions", "workload"},
+        {"d", "replacing no-dv", "Definition dv", "workload"},
+        {"d", "replacing absent deleting", "Definition create", "workload"},
+        {"d", "replacing different denied", "Definition update", "workload"},
+        {"d", "replacing different denied deleting error", "Refused FAILS", "error"},
+        {"d", "replacing different invalid deleting error", "Refused FAILS", "error"},
+        {"d", "replacing stopped ran", "Definition start stopped", "workload"},
+        {"d", "replacing stopped scale-deleted", "Definition start stopped", "workload"},
+        {"d", "replacing stopped scale-deleted scale-deletes", "Complete SUCCEEDS", "restored"},
+        {"d", "replacing stopped unowned-revision", "Definition own-revisions", "workload"},
+        {"d", "replacing unowned-state", "Definition own-state", "workload"},
+        {"d", "succeeded", "Same release", "same"},
+        {"d", "succeeded no-finalizer", "Same", "same"},
+    };
+
+    (void)state;
+    check_rows(rows, DC_LEN(rows));
+}
+
+static void a_long_message_is_truncated(void **state)
+{
+    struct dc_wr_plan plans[2]; /* An overflow lands in the second. */
+    dc_autofree char *names = dc_asprintf("%*s", (int)sizeof plans->message, "a");
+    struct dc_wr_observed o = make_facts("replacing");
+
+    (void)state;
+    o.memory = &(struct dc_wr_memory){0};
+    o.not_restored = names;
+    dc_wr_plan_next(&o, plans);
+    assert_int_equal(strlen(plans->message), sizeof plans->message - 1);
+}
+
+static void a_rollback_keeps_the_undo_snapshot_once_data_was_replaced(void **state)
+{
+    static const struct row rows[] = {
+        {"c", "failed taking exists", "Same drop", "same"},
+        {"d", "failed taking exists replacing", "Same release", "same"},
+        {"c", "failed stopped ran different", "Same start stopped", "same"},
+        {"c", "failed stopped ran foreign", "Same step", "same"},
+        {"c", "failed stopped ran taking exists terminating", "Same step no-undo", "same"},
+        {"p", "failed denied", "Same discard", "same"},
+        {"p", "deleting", "Same discard", "same"},
+        {"p", "deleting denied", "Same release", "same"},
+        {"p", "failed terminating", "Same release", "same"},
+        {"X", "failed no-finalizer", "Same", "same"},
+    };
+
+    (void)state;
+    check_rows(rows, DC_LEN(rows));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(copying_begins_after_a_dry_run),
+        cmocka_unit_test(a_permanent_problem_fails_before_anything_is_replaced),
+        cmocka_unit_test(replacing_needs_a_dry_run_and_unused_pvcs),
+        cmocka_unit_test(replacing_needs_the_undo_snapshot),
+        cmocka_unit_test(an_old_pvc_is_not_deleted_while_it_is_used),
+        cmocka_unit_test(success_needs_every_volume_and_the_workload),
+        cmocka_unit_test(a_long_message_is_truncated),
+        cmocka_unit_test(a_rollback_keeps_the_undo_snapshot_once_data_was_replaced),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
