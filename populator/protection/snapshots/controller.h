@@ -48,11 +48,6 @@ void dc_ws_read_source(const json_t *snapshot, struct dc_outcome *out);
 bool dc_ws_continue_reading(const struct dc_view *v, const json_t *snapshot, json_t **kept,
                             struct dc_ws_refusal *refusal, struct dc_outcome *out);
 
-/*
- * Returns true if the snapshot must be kept although its TTL has expired, or if out of memory.
- */
-bool dc_ws_is_spared(struct dc_view *v, const json_t *snapshot);
-
 /* The following pure functions are exported for unit tests. */
 
 /*

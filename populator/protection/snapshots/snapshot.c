@@ -14,6 +14,7 @@
 #include "runtime/storage/destroy.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/volume_snapshots.h"
+#include "snapshots/expiry.h"
 #include "snapshots/objects.h"
 
 /* The default of spec.readyTimeoutSeconds: some storage copies terabytes first. */
@@ -471,6 +472,20 @@ static void set_status(const struct dc_view *v, const struct observation *s,
 
 /* --- Requests --- */
 
+/*
+ * Deletes a VolumeSnapshot or VolumeGroupSnapshot of this snapshot. The name label is the
+ * evidence, because the UID changes if a backup tool restores the WorkloadSnapshot.
+ */
+static void delete_part(const json_t *snapshot, enum dc_kube_kind kind, const json_t *part,
+                        struct dc_outcome *out)
+{
+    char name[DC_LABEL_SIZE];
+
+    dc_destroy(
+        out, kind, part,
+        dc_retention(snapshot, DC_WS_LABEL_NAME, dc_label_value(dc_name(snapshot), name)));
+}
+
 static void change_volumes(const struct observation *s, bool create, struct dc_outcome *out)
 {
     const json_t *volumes = dc_json_at(s->snapshot, "status.volumes");
@@ -483,7 +498,7 @@ static void change_volumes(const struct observation *s, bool create, struct dc_o
             dc_create(out, DC_KUBE_SNAPSHOT,
                       dc_ws_volume_snapshot_make(s->snapshot, json_array_get(volumes, i)));
         else if (!create && own && !dc_json_is_deleting(own))
-            dc_destroy(out, DC_KUBE_SNAPSHOT, own, dc_user_order(s->snapshot, dc_uid(own)));
+            delete_part(s->snapshot, DC_KUBE_SNAPSHOT, own, out);
     }
 }
 
@@ -503,29 +518,13 @@ static void label_claims(const json_t *snapshot, bool add, struct dc_outcome *ou
     }
 }
 
-/* Applies spec.ttlSeconds. Call only if the stored phase is Succeeded or Failed. */
-static void delete_if_expired(struct dc_view *v, const json_t *snapshot, struct dc_outcome *out)
-{
-    const int64_t ttl_s = dc_json_int(snapshot, "spec.ttlSeconds");
-    const int64_t left_s =
-        ttl_s - (v->wall_ms / 1000 - dc_time_s(snapshot, "metadata.creationTimestamp"));
-
-    if (ttl_s == 0 || dc_json_is_deleting(snapshot))
-        out->finished = true;
-    else if (left_s > 0)
-        dc_wake_in(out, (uint64_t)left_s * 1000);
-    else if (!dc_ws_is_spared(v, snapshot))
-        dc_destroy_unchanged(out, DC_KUBE_WORKLOADSNAPSHOT, snapshot,
-                             dc_user_order(snapshot, dc_uid(snapshot)));
-}
-
 static void apply_action(struct dc_view *v, const struct observation *s,
                          enum dc_ws_action action, struct dc_outcome *out)
 {
     switch (action) {
     case DC_WS_REST:
         if (s->observed.phase != DC_WS_IN_PROGRESS)
-            delete_if_expired(v, s->snapshot, out);
+            dc_ws_delete_if_expired(v, s->snapshot, out);
         break;
     case DC_WS_CREATE:
     case DC_WS_DELETE:
@@ -544,8 +543,7 @@ static void apply_action(struct dc_view *v, const struct observation *s,
         dc_create(out, DC_KUBE_GROUPSNAPSHOT, dc_ws_group_make(s->snapshot));
         break;
     case DC_WS_GROUP_DELETE:
-        dc_destroy(out, DC_KUBE_GROUPSNAPSHOT, s->group,
-                   dc_user_order(s->snapshot, dc_uid(s->group)));
+        delete_part(s->snapshot, DC_KUBE_GROUPSNAPSHOT, s->group, out);
         break;
     case DC_WS_BEGIN: /* These actions only affect the status or the hooks. */
     case DC_WS_REFUSE:

@@ -10,9 +10,9 @@
 #include "base/time/retention.h"
 #include "runtime/process/runtime.h"
 #include "runtime/schedule/schedule.h"
-#include "runtime/storage/destroy.h"
 #include "runtime/storage/traits.h"
 #include "runtime/storage/volume_snapshots.h"
+#include "snapshots/expiry.h"
 
 /* How long a new snapshot waits for the storage to delete an old one. */
 #define DELETION_TIMEOUT_MS 300000
@@ -133,8 +133,7 @@ static void evict_snapshot(const json_t *schedule, const struct dc_ws_taken *vic
                  "or raise the driver's limit and set " DC_NOTE_MAX_SNAPSHOTS
                  " on the StorageClass",
                  full->claim, full->count, victim->name);
-    dc_destroy_unchanged(out, DC_KUBE_WORKLOADSNAPSHOT, victim->object,
-                         dc_user_order(schedule, dc_uid(victim->object)));
+    dc_ws_delete_member(out, schedule, victim->object);
 }
 
 /*

@@ -15,6 +15,7 @@
 #include "runtime/schedule/schedule.h"
 #include "runtime/schedule/scheduled_snapshot.h"
 #include "snapshots/controller.h"
+#include "snapshots/expiry.h"
 #include "snapshots/objects.h"
 
 #define DAY(n) "2026-01-0" #n "T00:00:00Z"

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+/* snapshots/expiry.c - gathers the facts for retention.c, and deletes expired snapshots. */
+#include "snapshots/expiry.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "runtime/names.h"
+#include "runtime/schedule/schedule.h"
+#include "runtime/schedule/scheduled_snapshot.h"
+#include "runtime/storage/destroy.h"
+#include "runtime/storage/pending_clones.h"
+
+static bool is_in_phase(const json_t *object, const char *one, const char *other)
+{
+    return dc_json_text_is(object, "status.phase", one) ||
+           dc_json_text_is(object, "status.phase", other);
+}
+
+/* --- Restores, exports and clones that read a snapshot --- */
+
+static void key_active(const json_t *reader, struct dc_keys *ret)
+{
+    if (!is_in_phase(reader, "Succeeded", "Failed") &&
+        !dc_json_text_is(reader, "status.phase", "Terminated"))
+        dc_keys_add(ret, dc_namespace(reader), "active");
+}
+
+static const struct dc_index active_restores = {DC_KUBE_WORKLOADRESTORE, key_active};
+static const struct dc_index active_exports = {DC_KUBE_VOLUMEEXPORT, key_active};
+
+static bool is_read_by(const json_t *snapshot, const json_t *reader)
+{
+    const char *name = dc_name(snapshot);
+    const char *source = dc_json_text_or_empty(reader, "spec.source.name");
+
+    if (dc_json_text_is(reader, "spec.source.kind", "VolumeSnapshot"))
+        return dc_json_find(dc_json_at(snapshot, "status.volumes"), "volumeSnapshotName",
+                            source) != NULL;
+    if (dc_json_text_is(reader, "spec.source.kind", "WorkloadSnapshot"))
+        return strcmp(source, name) == 0 || dc_scheduled_is_awaited(reader, snapshot);
+    return dc_json_text_is(reader, "spec.snapshotName", name) ||
+           dc_json_text_is(reader, "status.undo.snapshotName", name);
+}
+
+static bool is_read_by_any(const json_t *snapshot, const json_t *readers)
+{
+    const json_t *reader;
+    size_t i;
+
+    json_array_foreach (readers, i, reader)
+        if (is_read_by(snapshot, reader))
+            return true;
+    return false;
+}
+
+/* Other namespaces do not count, or any tenant could block the deletion of a snapshot. */
+static bool is_being_cloned(struct dc_view *v, const json_t *snapshot)
+{
+    const char *ns = dc_namespace(snapshot);
+    char key[DC_SOURCE_KEY_SIZE];
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, volume) {
+        const char *name = dc_json_text_or_empty(volume, "volumeSnapshotName");
+
+        if (dc_has_pending_clone(v, ns, dc_source_key("VolumeSnapshot", name, key), ns))
+            return true;
+    }
+    return false;
+}
+
+/* --- The snapshots of a schedule --- */
+
+/*
+ * Uses the later of startTime and creationTime, because the storage's clock may be behind ours.
+ */
+static struct dc_ws_taken observe_taken(const json_t *snapshot, bool in_use)
+{
+    const int64_t cut_s = dc_time_s(snapshot, "status.creationTime");
+    const int64_t start_s = dc_time_s(snapshot, "status.startTime");
+
+    return (struct dc_ws_taken){
+        .name = dc_name(snapshot),
+        .object = snapshot,
+        .ended = is_in_phase(snapshot, "Succeeded", "Failed"),
+        .succeeded = dc_json_text_is(snapshot, "status.phase", "Succeeded"),
+        .ready = dc_json_bool(snapshot, "status.readyToUse"),
+        .whole = dc_snapshot_is_whole(snapshot),
+        .in_use = in_use,
+        .held = dc_json_bool(snapshot, "spec.hold"),
+        .missing = dc_snapshot_missing_claim(snapshot),
+        .volumes = dc_json_at(snapshot, "status.volumes"),
+        .time_s = dc_json_str(snapshot, "status.creationTime") ? DC_MAX(cut_s, start_s) : 0,
+        .deadline_s = start_s + dc_json_int(snapshot, "spec.deadlineSeconds")};
+}
+
+struct dc_ws_taken *dc_ws_observe_members(struct dc_view *v, const char *ns,
+                                          const json_t *members)
+{
+    const json_t *restores = dc_view_find(v, &active_restores, ns, "active");
+    const json_t *exports = dc_view_find(v, &active_exports, ns, "active"), *member;
+    struct dc_ws_taken *taken =
+        members ? calloc(json_array_size(members) + 1, sizeof *taken) : NULL;
+    size_t i;
+
+    if (!taken)
+        return NULL;
+    json_array_foreach (members, i, member)
+        taken[i] = observe_taken(member, is_read_by_any(member, restores) ||
+                                             is_read_by_any(member, exports) ||
+                                             is_being_cloned(v, member));
+    return taken;
+}
+
+void dc_ws_delete_member(struct dc_outcome *out, const json_t *schedule, const json_t *snapshot)
+{
+    char label[DC_LABEL_SIZE];
+
+    dc_destroy_unchanged(
+        out, DC_KUBE_WORKLOADSNAPSHOT, snapshot,
+        dc_retention(schedule, DC_LABEL_SCHEDULE, dc_label_value(dc_name(schedule), label)));
+}
+
+/* --- Time to live --- */
+
+/*
+ * Returns true if two snapshots with the same schedule label came from the same schedule, which
+ * may have been deleted. Older releases did not write status.schedule, so their snapshots are
+ * matched by the immutable spec.source.
+ */
+static bool is_sibling(const json_t *snapshot, const json_t *other)
+{
+    const char *uid = dc_json_str(snapshot, "status.schedule.uid");
+
+    return uid ? dc_json_text_is(other, "status.schedule.uid", uid)
+               : json_equal(dc_json_at(snapshot, "spec.source"),
+                            dc_json_at(other, "spec.source"));
+}
+
+bool dc_ws_is_spared(struct dc_view *v, const json_t *snapshot)
+{
+    const char *ns = dc_namespace(snapshot),
+               *label = dc_json_label(snapshot, DC_LABEL_SCHEDULE);
+    dc_autojson json_t *siblings =
+        label ? dc_scheduled_select(
+                    dc_view_labelled(v, DC_KUBE_WORKLOADSNAPSHOT, ns, DC_LABEL_SCHEDULE, label),
+                    is_sibling, snapshot)
+              : json_pack("[O]", snapshot);
+    dc_autofree struct dc_ws_taken *taken = dc_ws_observe_members(v, ns, siblings);
+    const size_t n = json_array_size(siblings);
+
+    for (size_t i = 0; taken && i < n; i++)
+        if (dc_json_is_same_object(taken[i].object, snapshot))
+            return label ? dc_ws_must_stay(taken, n, i) : dc_ws_is_pinned(&taken[i]);
+    return true;
+}
+
+void dc_ws_delete_if_expired(struct dc_view *v, const json_t *snapshot, struct dc_outcome *out)
+{
+    const int64_t ttl_s = dc_json_int(snapshot, "spec.ttlSeconds");
+    const int64_t left_s =
+        ttl_s - (v->wall_ms / 1000 - dc_time_s(snapshot, "metadata.creationTimestamp"));
+
+    if (ttl_s == 0 || dc_json_is_deleting(snapshot))
+        out->finished = true;
+    else if (left_s > 0)
+        dc_wake_in(out, (uint64_t)left_s * 1000);
+    else if (!dc_ws_is_spared(v, snapshot))
+        dc_destroy_unchanged(out, DC_KUBE_WORKLOADSNAPSHOT, snapshot,
+                             dc_user_order(snapshot, dc_uid(snapshot)));
+}

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+/* snapshots/expiry.h - observes snapshots for retention, and applies spec.ttlSeconds. */
+#pragma once
+#include "runtime/frame/reconciler.h"
+#include "snapshots/retention.h"
+
+/*
+ * Observes `members`, an array of snapshots that is sorted oldest first. Returns an array that
+ * the caller frees, or NULL if out of memory.
+ */
+struct dc_ws_taken *dc_ws_observe_members(struct dc_view *v, const char *ns,
+                                          const json_t *members);
+
+/* Deletes one of the schedule's snapshots, unless it has changed since it was observed. */
+void dc_ws_delete_member(struct dc_outcome *out, const json_t *schedule,
+                         const json_t *snapshot);
+
+/*
+ * Returns true if the snapshot must be kept although its TTL has expired, or if out of memory.
+ */
+bool dc_ws_is_spared(struct dc_view *v, const json_t *snapshot);
+
+/* Applies spec.ttlSeconds. Call only if the stored phase is Succeeded or Failed. */
+void dc_ws_delete_if_expired(struct dc_view *v, const json_t *snapshot, struct dc_outcome *out);

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+/* snapshots/retention.c - applies the retention rules, but keeps the last copy of every PVC. */
+#include "snapshots/retention.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "chain/lineage.h"
+#include "decant/cleanup.h"
+
+static struct dc_lineage get_lineage(const json_t *volume)
+{
+    return dc_lineage_parse(
+        dc_json_annotation(json_object_get(volume, "claim"), DC_NOTE_LINEAGE));
+}
+
+/* Kubernetes names the PVC of an ephemeral volume POD-VOLUME, and discards it with the pod. */
+static bool is_ephemeral(const json_t *snapshot, const char *claim)
+{
+    const char *pod = dc_json_text_or_empty(snapshot, "spec.source.name");
+    const json_t *volumes = dc_json_at(dc_json_at(snapshot, "status.workload"), "spec.volumes");
+    const size_t len = strlen(pod);
+
+    return strncmp(claim, pod, len) == 0 && claim[len] == '-' &&
+           json_object_get(dc_json_find(volumes, "name", claim + len + 1), "ephemeral");
+}
+
+/* A PVC that was deleted and recreated empty has the same name, but none of the data (I20). */
+static bool continues_claim(const struct dc_ws_taken *later, const struct dc_ws_taken *earlier,
+                            const char *claim)
+{
+    const json_t *volume = dc_json_find(later->volumes, "claimName", claim);
+
+    if (!volume)
+        return false;
+    const struct dc_lineage after = get_lineage(volume);
+    const struct dc_lineage before =
+        get_lineage(dc_json_find(earlier->volumes, "claimName", claim));
+
+    /* Snapshots of older releases have no lineage. */
+    return !before.line[0] || !after.line[0] || strcmp(before.line, after.line) == 0 ||
+           dc_lineage_descends(&after, before.line, earlier->name) ||
+           is_ephemeral(earlier->object, claim);
+}
+
+/* An unready snapshot does not count as a later copy of a ready one. */
+static bool has_later_copy(const struct dc_ws_taken *taken, size_t n, size_t i,
+                           const char *claim)
+{
+    for (size_t j = i + 1; j < n; j++)
+        if (taken[j].succeeded && (taken[j].ready || !taken[i].ready) &&
+            continues_claim(&taken[j], &taken[i], claim))
+            return true;
+    return false;
+}
+
+const char *dc_ws_find_last_copy(const struct dc_ws_taken *taken, size_t n, size_t i)
+{
+    const json_t *volume;
+    size_t v;
+
+    json_array_foreach (taken[i].succeeded ? taken[i].volumes : NULL, v, volume) {
+        const char *claim = dc_json_text_or_empty(volume, "claimName");
+
+        if (!has_later_copy(taken, n, i, claim))
+            return claim;
+    }
+    return NULL;
+}
+
+static bool is_last_whole(const struct dc_ws_taken *taken, size_t n, size_t i)
+{
+    for (size_t j = i + 1; j < n; j++)
+        if (taken[j].whole)
+            return false;
+    return taken[i].whole;
+}
+
+bool dc_ws_is_pinned(const struct dc_ws_taken *t)
+{
+    return !t->ended || (t->succeeded && t->in_use) || t->held;
+}
+
+bool dc_ws_must_stay(const struct dc_ws_taken *taken, size_t n, size_t i)
+{
+    return dc_ws_is_pinned(&taken[i]) || is_last_whole(taken, n, i) ||
+           dc_ws_find_last_copy(taken, n, i);
+}
+
+const struct dc_ws_taken *dc_ws_find_victim(const struct dc_ws_taken *taken, size_t n,
+                                            const struct dc_retention *keep,
+                                            const struct dc_ws_taken **ret_spared)
+{
+    dc_autofree struct dc_retained *series = calloc(n + 1, sizeof *series);
+    const struct dc_ws_taken *victim = NULL;
+    /* `ended` counts the finished snapshots that are newer than the current one. */
+    size_t succeeded = 0, ended = 0;
+
+    *ret_spared = NULL;
+    if (!series)
+        return NULL;
+    for (size_t i = 0; i < n; i++)
+        if (taken[i].succeeded)
+            series[succeeded++] = (struct dc_retained){
+                .time_s = dc_retention_time_of(taken[i].name), .partial = !taken[i].whole};
+    dc_retention_apply(keep, series, succeeded);
+    for (size_t i = n; i-- > 0;) {
+        const struct dc_ws_taken *t = &taken[i];
+        const bool is_beyond = t->succeeded ? !series[--succeeded].kept : ended > 0;
+
+        if (is_beyond && !dc_ws_must_stay(taken, n, i)) {
+            if (!victim || victim->was_tried || !t->was_tried)
+                victim = t;
+        } else if (is_beyond && dc_ws_find_last_copy(taken, n, i)) {
+            *ret_spared = t;
+        }
+        ended += t->ended;
+    }
+    return victim;
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+/* snapshots/retention.h - pure functions that decide which snapshots may be deleted. */
+#pragma once
+#include "base/text/json.h"
+#include "base/time/retention.h"
+
+/*
+ * base/time/retention.h chooses which successful snapshots to keep. The last copy of a PVC is
+ * always kept, and so is a snapshot that is on hold or being read.
+ */
+
+/*
+ * A scheduled snapshot. Arrays of these are sorted oldest first, and omit snapshots that are
+ * being deleted.
+ */
+struct dc_ws_taken {
+    const json_t *object;
+    const char *name;
+    bool ended, succeeded;
+    bool ready;  /* The snapshot can be restored. */
+    bool whole;  /* The snapshot can be restored and includes every PVC. */
+    bool in_use; /* A restore, export or clone is reading the snapshot. */
+    /* Deleting this or a later snapshot was rejected, so try the others first. */
+    bool was_tried;
+    bool held;             /* spec.hold is true. */
+    const char *missing;   /* A PVC that the snapshot lacks, or NULL. */
+    const json_t *volumes; /* status.volumes. */
+    int64_t time_s;        /* When the volume snapshots were taken, or 0 if some are not yet. */
+    int64_t deadline_s;    /* The deadline for taking the volume snapshots. */
+};
+
+/* Returns the name of a PVC for which taken[i] is the last copy (borrowed), or NULL. */
+const char *dc_ws_find_last_copy(const struct dc_ws_taken *taken, size_t n, size_t i);
+/* Returns true if the snapshot is unfinished, being read or on hold. */
+bool dc_ws_is_pinned(const struct dc_ws_taken *t);
+
+/* Returns true if neither retention nor ttlSeconds may delete taken[i]. */
+bool dc_ws_must_stay(const struct dc_ws_taken *taken, size_t n, size_t i);
+
+/*
+ * Returns a snapshot to delete, or NULL. A failed snapshot is kept until a later one ends.
+ * *ret_spared is an expired snapshot that is kept as the last copy of a PVC, or NULL.
+ */
+const struct dc_ws_taken *dc_ws_find_victim(const struct dc_ws_taken *taken, size_t n,
+                                            const struct dc_retention *keep,
+                                            const struct dc_ws_taken **ret_spared);

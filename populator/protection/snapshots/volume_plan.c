@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+/* snapshots/volume_plan.c - decides from its VolumeSnapshots whether a snapshot succeeded. */
+#include "snapshots/plan.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+__attribute__((format(printf, 3, 4))) static void say(struct dc_ws_plan *p, const char *reason,
+                                                      const char *fmt, ...)
+{
+    va_list args;
+
+    p->reason = reason;
+    va_start(args, fmt);
+    (void)vsnprintf(p->message, sizeof p->message, fmt, args);
+    va_end(args);
+}
+
+/* A summary of all VolumeSnapshots. */
+struct sum {
+    size_t cut, ready, missing, present;
+    const char *lost;  /* A VolumeSnapshot that was taken and then deleted, or "". */
+    const char *error; /* The error of an unready VolumeSnapshot or of the last request. */
+};
+
+static struct sum sum_up(const struct dc_ws_observed *o)
+{
+    struct sum s = {.lost = "", .error = o->refusal};
+
+    for (size_t i = 0; i < o->n_volumes; i++) {
+        const struct dc_ws_volume *v = &o->volumes[i];
+        bool there = v->exists && !v->deleting;
+
+        s.cut += there && v->cut;
+        s.ready += there && v->ready;
+        s.missing += !v->exists;
+        s.present += there;
+        if (v->was_cut && !there)
+            s.lost = v->name;
+        if (!v->deleting && !v->ready && v->error[0])
+            s.error = v->error;
+    }
+    return s;
+}
+
+static const char *name_kind(const struct dc_ws_observed *o)
+{
+    return o->group.used ? "VolumeGroupSnapshot" : "VolumeSnapshot";
+}
+
+static void plan_failed(const struct dc_ws_observed *o, const struct sum *s,
+                        struct dc_ws_plan *p)
+{
+    p->phase = DC_WS_FAILED;
+    if (s->present > 0)
+        p->action = DC_WS_DELETE;
+    if (o->phase == DC_WS_FAILED)
+        say(p, o->reason, "%s", o->message);
+}
+
+static void plan_new(const struct dc_ws_observed *o, struct dc_ws_plan *p)
+{
+    p->action = DC_WS_BEGIN;
+    if (!o->refusal[0] || o->age_s < o->deadline_s)
+        return;
+    p->action = DC_WS_REFUSE;
+    say(p, "DeadlineExceeded", "the snapshot could not begin within %lld s; latest error: %s",
+        (long long)o->deadline_s, o->refusal);
+}
+
+static void plan_progress(const struct dc_ws_observed *o, const struct sum *s,
+                          struct dc_ws_plan *p)
+{
+    p->cut = s->cut == o->n_volumes;
+    if (s->lost[0]) {
+        say(p, "VolumeSnapshotMissing", "%s %s was deleted; create the snapshot again",
+            name_kind(o), s->lost);
+        plan_failed(o, s, p);
+    } else if (s->ready == o->n_volumes) {
+        p->phase = DC_WS_SUCCEEDED;
+        p->ready = true;
+        say(p, "Ready", "the snapshot is complete");
+    } else if (p->cut && o->age_s >= o->ready_deadline_s) {
+        say(p, "DeadlineExceeded", "%zu of %zu volume snapshots became ready within %lld s%s%s",
+            s->ready, o->n_volumes, (long long)o->ready_deadline_s,
+            s->error[0] ? "; latest error: " : "; check the logs of csi-snapshotter", s->error);
+        plan_failed(o, s, p);
+    } else if (p->cut) {
+        p->wait_s = o->ready_deadline_s - o->age_s;
+        say(p, "NotReadyYet", "%zu of %zu volume snapshots are ready; all have been taken%s%s",
+            s->ready, o->n_volumes, s->error[0] ? "; latest error: " : "", s->error);
+    } else if (o->age_s >= o->deadline_s) {
+        say(p, "DeadlineExceeded", "%zu of %zu volume snapshots were taken within %lld s%s%s",
+            s->cut, o->n_volumes, (long long)o->deadline_s,
+            s->error[0] ? "; latest error: " : "; check the logs of csi-snapshotter", s->error);
+        plan_failed(o, s, p);
+    } else {
+        p->action = s->missing > 0 ? DC_WS_CREATE : DC_WS_REST;
+        p->wait_s = o->deadline_s - o->age_s;
+        say(p, "InProgress", "%zu of %zu volume snapshots are taken%s%s", s->cut, o->n_volumes,
+            s->error[0] ? "; latest error: " : "", s->error);
+    }
+}
+
+/* Readiness can still change: a VolumeSnapshot may be deleted, or restored by a backup tool. */
+static void plan_succeeded(const struct dc_ws_observed *o, const struct sum *s,
+                           struct dc_ws_plan *p)
+{
+    p->cut = true;
+    p->ready = s->ready == o->n_volumes;
+    if (p->ready)
+        say(p, "Ready", "the snapshot is complete");
+    else
+        say(p, "VolumeSnapshotMissing",
+            "a %s %s: %s; without it the snapshot cannot be restored as a whole", name_kind(o),
+            s->lost[0] ? "was deleted" : "cannot be read", s->lost[0] ? s->lost : s->error);
+}
+
+void dc_ws_plan_volumes(const struct dc_ws_observed *o, struct dc_ws_plan *ret)
+{
+    const struct sum s = sum_up(o);
+
+    *ret = (struct dc_ws_plan){.phase = o->phase, .reason = ""};
+    switch (o->phase) {
+    case DC_WS_NEW:
+        plan_new(o, ret);
+        break;
+    case DC_WS_IN_PROGRESS:
+        plan_progress(o, &s, ret);
+        break;
+    case DC_WS_SUCCEEDED:
+        plan_succeeded(o, &s, ret);
+        break;
+    case DC_WS_FAILED:
+        plan_failed(o, &s, ret);
+        break;
+    }
+}

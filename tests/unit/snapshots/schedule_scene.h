@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+/* schedule_scene.h - the schedule `db` with three complete snapshots of the PVC `data`. */
+#pragma once
+#include "lib/scene.h"
+#include "runtime/names.h"
+#include "runtime/schedule/scheduled_snapshot.h"
+#include "snapshots/expiry.h"
+
+/* The snapshot sN has the VolumeSnapshot vN. */
+#define SNAPSHOT(n)                                                                            \
+    "s" #n "={'kind':'WorkloadSnapshot','spec':{'source':{'name':'db'}},"                      \
+    "'status':{'phase':'Succeeded','readyToUse':true,'schedule':{'uid':'db','number':" #n "}," \
+    "'volumes':[{'claimName':'data','volumeSnapshotName':'v" #n "'}]}} s" #n                   \
+    "#" DC_LABEL_SCHEDULE "=db "
+#define SCHEDULE                                                                               \
+    "db.kind=WorkloadSnapshot db.spec={'schedule':'@daily','source':{'name':'db'}} " SNAPSHOT( \
+        1) SNAPSHOT(2) SNAPSHOT(3)
+
+/*
+ * The caller frees the result. The entry behind the last one looks like a complete snapshot, to
+ * catch a loop that reads it.
+ */
+static inline struct dc_ws_taken *observe_schedule(struct scene *s, size_t *ret_n)
+{
+    const json_t *members = dc_scheduled_members(s->view, scene_get(s, "db"));
+    struct dc_ws_taken *taken = dc_ws_observe_members(s->view, "n", members);
+
+    *ret_n = json_array_size(members);
+    taken[*ret_n] = (struct dc_ws_taken){.name = "z",
+                                         .ended = true,
+                                         .succeeded = true,
+                                         .ready = true,
+                                         .whole = true,
+                                         .volumes = taken[0].volumes};
+    return taken;
+}

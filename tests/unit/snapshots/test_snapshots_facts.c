@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_snapshots_facts.c - which objects count as parts of a snapshot or a schedule. */
+#include "schedule_scene.h"
+
+#include "snapshots/controller.h"
+#include "snapshots/objects.h"
+
+static void run_reconciler(struct scene *s, const struct dc_reconciler *r, const char *key)
+{
+    dc_autofree void *memory = calloc(1, r->state_size);
+    struct dc_ws_context context = {0};
+
+    s->view->context = &context;
+    r->reconcile(s->view, scene_get(s, key), memory, &s->out);
+    r->clear(&context, memory);
+    s->out.wake_ms = 0;
+    json_array_clear(s->out.events);
+    scene_add_outcome(s);
+}
+
+static void reconcile_snapshot(struct scene *s)
+{
+    run_reconciler(s, &dc_ws_snapshot_reconciler, "s1");
+    scene_add(s, true, "%s", dc_json_str(s->out.status, "phase"));
+}
+
+/* The condition has its reason already, so that no metric is counted. */
+#define TAKEN                                                                          \
+    SNAPSHOT(1)                                                                        \
+    "s1.status.phase=InProgress s1.spec.deadlineSeconds=9 "                            \
+    "s1.status.conditions=[{'type':'Ready','reason':'Ready'}] v1.kind=VolumeSnapshot " \
+    "v1#" DC_WS_LABEL_UID "=s1 v1#" DC_WS_LABEL_NAME "=s1 "                            \
+    "v1.spec.source.persistentVolumeClaimName=data "                                   \
+    "v1.status={'creationTime':'t','readyToUse':true} "
+#define FAILED "s1.status.phase=Failed "
+
+static void a_snapshot_trusts_and_deletes_only_its_own_volume_snapshots(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "Succeeded"},
+        {"v1.status.readyToUse=false", "InProgress"},
+        {"v1" DELETING, "InProgress"},
+        {"v1#" DC_WS_LABEL_UID "=other", "InProgress"},
+        {"v1.spec.source.persistentVolumeClaimName=other", "InProgress"},
+        {FAILED, "delete:v1 even-if-changed Failed"},
+        {FAILED "v1#" DC_WS_LABEL_UID "=other", "finished Failed"},
+        {FAILED "s1.status.volumes.0.creationTime=t v1.metadata=null", "finished Failed"},
+        {FAILED "s1.status.volumes.0.creationTime=earlier", "finished Failed"},
+        {FAILED "v1#" DC_WS_LABEL_NAME "=other", "failure Failed"},
+    };
+
+    (void)state;
+    scene_check(TAKEN, rows, DC_LEN(rows), reconcile_snapshot);
+}
+
+static void reconcile_schedule(struct scene *s)
+{
+    run_reconciler(s, &dc_ws_schedule_reconciler, "db");
+}
+
+#define KEEPS_TWO                                     \
+    "db.spec.snapshotsToKeep=2 db.spec.suspend=true " \
+    "db.metadata.creationTimestamp=2026-01-02T00:00:00Z "
+/* A snapshot of an earlier release has no status.schedule. */
+#define UNMARKED                                                   \
+    "s1.status.schedule=null s1.metadata.name=db-20260103-000000 " \
+    "s1.metadata.creationTimestamp=2026-01-03T00:00:00Z db.status.phase=Scheduled "
+
+static void a_schedule_deletes_only_its_own_snapshots(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "delete:s1"},
+        {"s1.status.schedule.number=4", "delete:s2"},
+        {"db.spec.snapshotsToKeep=null", ""},
+        {"db.spec.retention.daily=1 db.spec.timeZone=Nowhere", ""},
+        {"s1.metadata.labels=null", ""},
+        {"s1.metadata.namespace=m", ""},
+        {"s1.spec.schedule=@daily", ""},
+        {"s1.spec.source.name=other", ""},
+        {"s1.status.schedule.uid=other", ""},
+        {UNMARKED, "delete:db-20260103-000000"},
+        {UNMARKED "db.status=null", ""},
+        {UNMARKED "db.status.adoptedUntil=2026-01-02T12:00:00Z", ""},
+        {UNMARKED "s1.metadata.creationTimestamp=2026-01-01T00:00:00Z", ""},
+        {UNMARKED "s1.metadata.name=db-20260101-000000", ""},
+        {UNMARKED "s1.metadata.name=mine-20260103-000000", ""},
+    };
+
+    (void)state;
+    scene_check(SCHEDULE KEEPS_TWO, rows, DC_LEN(rows), reconcile_schedule);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_snapshot_trusts_and_deletes_only_its_own_volume_snapshots),
+        cmocka_unit_test(a_schedule_deletes_only_its_own_snapshots),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_snapshots_retention.c - which snapshots retention and ttlSeconds may delete. */
+#include "schedule_scene.h"
+
+#include "chain/lineage.h"
+#include "lib/fault.h"
+
+#define LINEAGE   ".status.volumes.0.claim@" DC_NOTE_LINEAGE "="
+#define PARTIAL   ".status.excludedVolumes=[{'name':'logs'}] "
+#define UNREADY   ".status.readyToUse=false "
+#define FAILED    ".status.phase=Failed "
+#define RECREATED "s3=null s1" LINEAGE "line=a s2" LINEAGE "line=b "
+#define OF_POD    RECREATED "s1.status.workload.spec.volumes=[{'name':'v','ephemeral':{}}] "
+#define CLAIMS(name) \
+    "s1.status.volumes.0.claimName=" name " s2.status.volumes.0.claimName=" name " "
+#define RESTORE "r.kind=WorkloadRestore r.spec.snapshotName=s1 "
+#define EXPORT  "e.kind=VolumeExport e.spec.source={'kind':'WorkloadSnapshot','name':'s1'} "
+#define CLONE                       \
+    "c.kind=PersistentVolumeClaim " \
+    "c.spec.dataSourceRef={'kind':'VolumeSnapshot','name':'v1','namespace':'n'} "
+
+/* The scene's `tried` is a bit mask of the snapshots whose deletion was rejected. */
+static void apply_retention(struct scene *s)
+{
+    size_t n;
+    dc_autofree struct dc_ws_taken *taken = observe_schedule(s, &n);
+    const struct dc_retention rules = {.last = (size_t)dc_json_int(s->objects, "keep")};
+    const struct dc_ws_taken *spared = taken;
+
+    for (size_t i = 0; i < n; i++)
+        taken[i].was_tried = dc_json_int(s->objects, "tried") >> i & 1;
+    if (dc_json_bool(s->objects, "out_of_memory"))
+        t_fault_arm(0);
+    const struct dc_ws_taken *victim = dc_ws_find_victim(taken, n, &rules, &spared);
+
+    (void)t_fault_disarm();
+    if (victim)
+        dc_ws_delete_member(&s->out, scene_get(s, "db"), victim->object);
+    scene_add_outcome(s);
+    if (spared)
+        scene_add(s, true, "spare:%s", spared->name);
+}
+
+#define KEEP_ONE "keep=1 "
+
+static void retention_deletes_the_oldest_dispensable_snapshot(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "delete:s1"},
+        {"keep=2", "delete:s1"},
+        {"keep=3", ""},
+        {"keep=0", ""},
+        {"out_of_memory=true", ""},
+        {"s1.spec.hold=true", "delete:s2"},
+        {"s1.status.phase=InProgress", "delete:s2"},
+        {"s1.status.schedule.uid=other", "delete:s2"},
+        {"s1" DELETING, "delete:s2"},
+        {"tried=1", "delete:s2"},
+        {"tried=3", "delete:s1"},
+        {"keep=2 s3" PARTIAL, ""},
+        {"keep=2 s2" PARTIAL, ""},
+        {"s3" FAILED, "delete:s1"},
+        {"keep=2 s3" UNREADY, ""},
+        {"keep=2 s3" FAILED, ""},
+        {"keep=2 s3" DELETING, ""},
+        {"keep=2 s2" FAILED, "delete:s2"},
+        {"s2" FAILED "s3.status.phase=InProgress", ""},
+        {"s2" FAILED "s3" FAILED, "delete:s2"},
+        {"s2" PARTIAL "s3" PARTIAL, "delete:s2"},
+    };
+
+    (void)state;
+    scene_check(SCHEDULE KEEP_ONE, rows, DC_LEN(rows), apply_retention);
+}
+
+static void the_last_copy_of_a_pvc_is_kept(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"s1.status.volumes.1.claimName=logs", "delete:s2 spare:s1"},
+        {"s3.status.volumes=[]", "delete:s1 spare:s2"},
+        {"s3.status.volumes=[] s2" UNREADY, "spare:s1"},
+        {"s3.status.volumes=[] s2" UNREADY "s1" UNREADY, "delete:s1 spare:s2"},
+        {"s3.status.volumes=[] s2" FAILED, "delete:s2 spare:s1"},
+        {RECREATED, "spare:s1"},
+        {RECREATED "s2" LINEAGE "line=a", "delete:s1"},
+        {RECREATED "s2" LINEAGE "'line=b after=a@9'", "delete:s1"},
+        {RECREATED "s1" LINEAGE "null", "delete:s1"},
+        {RECREATED "s2" LINEAGE "null", "delete:s1"},
+        /* The PVC of an ephemeral volume is meant to be discarded with its pod. */
+        {OF_POD CLAIMS("db-v"), "delete:s1"},
+        {OF_POD CLAIMS("ab-v"), "spare:s1"},
+        {OF_POD CLAIMS("db.v"), "spare:s1"},
+        {OF_POD CLAIMS("db-w"), "spare:s1"},
+    };
+
+    (void)state;
+    scene_check(SCHEDULE KEEP_ONE, rows, DC_LEN(rows), apply_retention);
+}
+
+static void a_snapshot_that_is_being_read_is_kept(void **state)
+{
+    static const struct scene_row rows[] = {
+        {RESTORE, "delete:s2"},
+        {RESTORE "s1" FAILED, "delete:s1"},
+        {RESTORE "r.status.phase=Succeeded", "delete:s1"},
+        {RESTORE "r.status.phase=Failed", "delete:s1"},
+        {RESTORE "r.metadata.namespace=m", "delete:s1"},
+        {RESTORE "r.spec=null r.status.undo.snapshotName=s1", "delete:s2"},
+        {EXPORT, "delete:s2"},
+        {EXPORT "e.status.phase=Terminated", "delete:s1"},
+        {EXPORT "e.spec.source.kind=PersistentVolumeClaim", "delete:s1"},
+        {EXPORT "e.spec.source={'kind':'VolumeSnapshot','name':'v1'}", "delete:s2"},
+        {EXPORT "e.spec.source.name=db e.spec.destination={} s1.status.schedule.request=a",
+         "delete:s2"},
+        {CLONE, "delete:s2"},
+        {CLONE "c.metadata.namespace=m", "delete:s1"},
+    };
+
+    (void)state;
+    scene_check(SCHEDULE KEEP_ONE, rows, DC_LEN(rows), apply_retention);
+}
+
+#define EXPIRED     "s1.metadata.creationTimestamp=1970-01-01T01:00:00Z s1.spec.ttlSeconds=3600 "
+#define UNSCHEDULED "s1.metadata.labels=null "
+
+static void apply_ttl(struct scene *s)
+{
+    s->view->wall_ms = 7200000;
+    dc_ws_delete_if_expired(s->view, scene_get(s, "s1"), &s->out);
+    scene_add_outcome(s);
+}
+
+static void the_ttl_spares_held_read_and_last_snapshots(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "delete:s1"},
+        {"s1.spec.ttlSeconds=3601", "wake=1000"},
+        {"s1.spec.ttlSeconds=null", "finished"},
+        {"s1" DELETING, "finished"},
+        {"s1.spec.hold=true", ""},
+        {"s3=null", "delete:s1"},
+        {"s3=null s2=null", ""},
+        {"s3=null s2" PARTIAL, ""},
+        {"s3=null s2.status.schedule.uid=other", ""},
+        {"s1.status.schedule.number=4", ""},
+        {"s3=null s1.status.schedule=null", "delete:s1"},
+        {"s3=null s1.status.schedule=null s2.spec.source.name=other", ""},
+        {"s1.status.schedule=null s1.spec.source=null", ""},
+        {UNSCHEDULED, "delete:s1"},
+        {UNSCHEDULED "s1.spec.hold=true", ""},
+        {UNSCHEDULED RESTORE, ""},
+    };
+
+    (void)state;
+    scene_check(SCHEDULE EXPIRED, rows, DC_LEN(rows), apply_ttl);
+}
+
+static void expire_without_memory(struct scene *s)
+{
+    bool has_failed = true;
+
+    /* The first call builds the indexes, whose allocations must not fail. */
+    assert_true(dc_ws_is_spared(s->view, scene_get(s, "s3")));
+    for (long nth = 0; has_failed; nth++) {
+        t_fault_arm(nth);
+        assert_true(dc_ws_is_spared(s->view, scene_get(s, "s3")));
+        has_failed = t_fault_disarm();
+    }
+}
+
+static void a_failed_allocation_deletes_nothing(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", ""},
+    };
+
+    (void)state;
+    scene_check(SCHEDULE, rows, DC_LEN(rows), expire_without_memory);
+}
+
+static void describe_times(struct scene *s)
+{
+    size_t n;
+    dc_autofree struct dc_ws_taken *taken = observe_schedule(s, &n);
+
+    scene_add(s, true, "%d until %d", (int)taken->time_s, (int)taken->deadline_s);
+}
+
+#define STARTED "s1.status.startTime=1970-01-01T00:00:10Z s1.spec.deadlineSeconds=30 "
+
+static void a_snapshot_is_never_older_than_its_start(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "0 until 40"},
+        {"s1.status.creationTime=1970-01-01T00:00:15Z", "15 until 40"},
+        {"s1.status.creationTime=1970-01-01T00:00:05Z", "10 until 40"},
+    };
+
+    (void)state;
+    scene_check(SCHEDULE STARTED, rows, DC_LEN(rows), describe_times);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(retention_deletes_the_oldest_dispensable_snapshot),
+        cmocka_unit_test(the_last_copy_of_a_pvc_is_kept),
+        cmocka_unit_test(a_snapshot_that_is_being_read_is_kept),
+        cmocka_unit_test(the_ttl_spares_held_read_and_last_snapshots),
+        cmocka_unit_test(a_failed_allocation_deletes_nothing),
+        cmocka_unit_test(a_snapshot_is_never_older_than_its_start),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
