@@ -315,7 +315,9 @@ static void follow_backup(struct dc_ex_drill *d, struct dc_outcome *out)
         put_field(d, get_running(d), "volume", json_integer(next));
     else if (dc_ex_now(d->view) > get_timeout_end(d))
         time_out(d, out);
-    else if (d->volume.state != DC_EX_DRILL_ABSENT && gives_way(d))
+    else if ((d->volume.state == DC_EX_DRILL_FILLING ||
+              d->volume.state == DC_EX_DRILL_HINDERED) &&
+             gives_way(d))
         /* Changing the ID turns the drill's PVC into a leftover, which gets deleted. */
         put_field(d, d->status, "id", json_integer(dc_json_int(d->status, "id") + 1));
 }

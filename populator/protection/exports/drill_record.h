@@ -34,7 +34,7 @@ bool dc_ex_is_acknowledged(const json_t *export, const json_t *item);
  */
 const char *dc_ex_next_older(const json_t *export, const json_t *list, int64_t since_s);
 
-enum dc_ex_verdict { DC_EX_RESTORED, DC_EX_DAMAGED, DC_EX_UNDECIDED };
+enum dc_ex_verdict { DC_EX_UNDECIDED, DC_EX_RESTORED, DC_EX_DAMAGED };
 /* Records a drill's result for a backup in the list. `why` describes any damage. */
 bool dc_ex_record_verdict(json_t *list, const char *name, enum dc_ex_verdict verdict,
                           const char *why, int64_t now_s);

@@ -19,6 +19,7 @@ const char *dc_ex_drill_name(const json_t *export, int64_t id, int64_t volume,
 
 struct dc_ex_drill_volume {
     enum {
+        DC_EX_DRILL_UNKNOWN,
         DC_EX_DRILL_ABSENT, /* The Import or the PVC has yet to be created. */
         DC_EX_DRILL_FILLING,
         DC_EX_DRILL_HINDERED, /* An error occurred that may be transient. */

@@ -55,3 +55,6 @@ void dc_ex_push_request(const json_t *destination, bool chain,
 /* Records the progress or completion that the agent reported. */
 void dc_ex_note_transfer(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status,
                          int64_t now_s);
+
+/* Finds out whether the volume at `index` is uploaded, and records that in volume->observed. */
+void dc_ex_observe_transfer(const json_t *export, unsigned index, struct dc_ex_volume *volume);

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_exports_push_plan.c - when a backup counts as stored, and when its copy may go. */
+#include "lib/scene.h"
+
+#include <string.h>
+
+#include "exports/push.h"
+
+#define IS(fact)   dc_json_bool(s->objects, fact)
+#define TEXT(fact) dc_json_text_or_empty(s->objects, fact)
+
+#define UPLOADING    "node=a "
+#define UPLOADED     "done=1 stopped=true node=null "
+#define ALL_UPLOADED UPLOADED "workload=true all=true "
+#define BACKOFF      "failure=Timeout retry=200 "
+
+static void plan_push(struct scene *s)
+{
+    static const char *const phases[] = {[DC_EX_PENDING] = "pending",
+                                         [DC_EX_RUNNING] = "running",
+                                         [DC_EX_SUCCEEDED] = "SUCCEEDED"};
+    static const char *const actions[] = {[DC_EX_START] = "start",
+                                          [DC_EX_STOP] = "stop",
+                                          [DC_EX_DELETE_COPY] = "delete-copy",
+                                          [DC_EX_DELETE] = "delete-export",
+                                          [DC_EX_READ_LOGIN] = "credentials",
+                                          [DC_EX_RESERVE_FOLDER] = "reserve",
+                                          [DC_EX_STORE_MANIFESTS] = "manifests"};
+    struct dc_ex_memory memory = {
+        .transfer = {.verifies = IS("verifies"), .done_s = dc_json_int(s->objects, "done")}};
+    struct dc_ex_volume v = {
+        .memory = &memory,
+        .observed = {.now_s = 100,
+                     .asked_s = 100,
+                     .claim = "data",
+                     .snapshot = "",
+                     .unsupported = "",
+                     .exists = true,
+                     .bound = true,
+                     .user = TEXT("pod"),
+                     .node = TEXT("node"),
+                     .choice = "b",
+                     .agent_ready = true,
+                     .served = IS("stopped") ? DC_EX_STOPPED : DC_EX_READABLE,
+                     .outdated = IS("written"),
+                     .has_own_copy = IS("copy"),
+                     .worker.remains = IS("worker"),
+                     .failure = TEXT("failure"),
+                     .failure_text = "",
+                     .retry_s = dc_json_int(s->objects, "retry")},
+    };
+    const struct dc_ex_pushing pushing = {.has_login = !IS("anonymous"),
+                                          .expires_s = IS("expired") ? 1 : DC_EX_NEVER,
+                                          .of_several = IS("workload"),
+                                          .needs_folder = IS("unreserved"),
+                                          .all_stored = IS("all"),
+                                          .missing = dc_json_str(s->objects, "missing"),
+                                          .complete_s = IS("manifests")};
+
+    dc_ex_observe_transfer(dc_json_at(s->objects, "e"), 0, &v);
+    dc_ex_plan_push(&v.observed, &pushing, !IS("second"), &v.plan);
+    scene_add(s, true, "%s %s", phases[v.plan.phase], v.plan.reason);
+    scene_add(s, actions[v.plan.action], "%s", actions[v.plan.action]);
+    SCENE_FLAG(s, v.plan, unknown);
+    scene_add(s, strstr(v.plan.message, "partial"), "partial");
+    scene_add(s, v.observed.stored_s > 1, "earlier");
+}
+
+static void an_upload_needs_an_unused_pvc_and_a_reserved_prefix(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "running Pushing"},
+        {"verifies=true", "running Verifying"},
+        {"node=null", "pending Starting start"},
+        {"pod=p", "pending SourceInUse stop"},
+        {"anonymous=true", "pending Starting credentials unknown"},
+        {"anonymous=true " BACKOFF, "pending Timeout"},
+        {"unreserved=true node=null", "running Pushing reserve"},
+        {"unreserved=true anonymous=true", "pending Starting credentials unknown"},
+        {"unreserved=true failure=Timeout", "pending Timeout reserve"},
+        {"unreserved=true " BACKOFF, "pending Timeout"},
+        {"unreserved=true " BACKOFF "failure=FolderTaken", "pending FolderTaken stop"},
+    };
+
+    (void)state;
+    scene_check(UPLOADING, rows, DC_LEN(rows), plan_push);
+}
+
+static void success_needs_an_undisturbed_upload_and_the_manifests(void **state)
+{
+    static const struct scene_row rows[] = {
+        {UPLOADED, "SUCCEEDED Pushed"},
+        {UPLOADED "e.status.push.completionTime=1970-01-01T00:00:05Z",
+         "SUCCEEDED Pushed earlier"},
+        {UPLOADED "written=true", "pending Starting start"},
+        {UPLOADED "done=0", "pending Starting start"},
+        {"done=1", "running Pushing"},
+        {ALL_UPLOADED, "running Pushing manifests"},
+        {ALL_UPLOADED "all=false", "running Pushing"},
+        {ALL_UPLOADED "second=true", "running Pushing"},
+        {ALL_UPLOADED "unreserved=true", "running Pushing reserve"},
+        {ALL_UPLOADED BACKOFF, "pending Timeout"},
+        {"workload=true all=true e.status.push.completionTime=1970-01-01T00:00:01Z",
+         "running Pushing stop"},
+        {ALL_UPLOADED "manifests=true", "SUCCEEDED Pushed"},
+        {ALL_UPLOADED "manifests=true missing=logs", "SUCCEEDED Pushed partial"},
+    };
+
+    (void)state;
+    scene_check(UPLOADING, rows, DC_LEN(rows), plan_push);
+}
+
+static void a_temporary_pvc_is_deleted_after_its_last_reader(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"copy=true", "SUCCEEDED Pushed delete-copy"},
+        {"copy=true node=a", "SUCCEEDED Pushed"},
+        {"copy=true worker=true", "SUCCEEDED Pushed"},
+        {"copy=true workload=true", "running Pushing"},
+        {"copy=true expired=true", "SUCCEEDED Pushed delete-export"},
+    };
+
+    (void)state;
+    scene_check(UPLOADED, rows, DC_LEN(rows), plan_push);
+}
+
+#define COPY                                                                                  \
+    "e.kind=VolumeExport e.spec.source={'kind':'VolumeSnapshot','name':'vs'} "                \
+    "c.kind=PersistentVolumeClaim c.status.phase=Bound c.spec.volumeName=pv "                 \
+    "c.metadata={'name':'export-e','ownerReferences':[{'uid':'e'}]} "                         \
+    "c#" DC_LABEL_TEMPORARY "=x "                                                             \
+    "c.spec.dataSourceRef={'apiGroup':'" DC_KUBE_GROUP "','kind':'Clone','name':'export-e'} " \
+    "pv.kind=PersistentVolume pv.spec.claimRef.uid=c pv@" DC_NOTE_POPULATED_FROM "=n/x "
+
+static void observe_copy(struct scene *s)
+{
+    static const struct dc_agent_settings settings;
+    struct dc_ex_context context = {.settings = &settings};
+    DC_AUTO(dc_ex_export_done) struct dc_ex_export x = {0};
+    struct dc_ex_memories memories = {0};
+
+    s->view->context = &context;
+    assert_true(dc_ex_observe(s->view, scene_get(s, "e"), &memories, &x, &s->out));
+    SCENE_FLAG(s, x.volumes->observed, bound);
+    SCENE_FLAG(s, x.volumes->observed, has_own_copy);
+    scene_add(s, strstr(x.volumes->unsupported, "not populated"), "refused");
+    free(memories.all);
+}
+
+static void only_a_pvc_that_the_export_populated_is_its_own(void **state)
+{
+    static const struct scene_row rows[] = {
+        {"", "bound has_own_copy"},
+        {"e.spec.source={'kind':'PersistentVolumeClaim','name':'export-e'}", "bound"},
+        {"c.metadata.ownerReferences=null", "bound"},
+        {"c.metadata.labels=null", "bound"},
+        {"c.spec.dataSourceRef.kind=Import", "bound refused"},
+        {"c.spec.dataSourceRef.name=other", "bound refused"},
+        {"pv.metadata=null", "bound refused"},
+        {"pv.spec.claimRef.uid=other", ""},
+        {"c.status=null", ""},
+        {"c" DELETING, ""},
+    };
+
+    (void)state;
+    scene_check(COPY, rows, DC_LEN(rows), observe_copy);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_upload_needs_an_unused_pvc_and_a_reserved_prefix),
+        cmocka_unit_test(success_needs_an_undisturbed_upload_and_the_manifests),
+        cmocka_unit_test(a_temporary_pvc_is_deleted_after_its_last_reader),
+        cmocka_unit_test(only_a_pvc_that_the_export_populated_is_its_own),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
