@@ -13,12 +13,12 @@
 
 /* Where a restored PVC's data comes from. */
 enum dc_velero_data {
+    DC_VELERO_UNKNOWN,  /* The origin of the data could not be determined. */
     DC_VELERO_NO_DATA,  /* The data is not in the backup, or is not to be restored. */
     DC_VELERO_SNAPSHOT, /* Velero has replaced the source with a VolumeSnapshot. */
     DC_VELERO_MOVED,    /* Velero's data mover populates a PV for the PVC. */
     DC_VELERO_FILES,    /* Velero copies the files when a pod mounts the volume. */
     DC_VELERO_VOLUME,   /* The PVC's PV exists. */
-    DC_VELERO_UNKNOWN,  /* The origin of the data could not be determined. */
 };
 
 enum dc_velero_verdict {
