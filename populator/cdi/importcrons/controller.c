@@ -181,9 +181,12 @@ static void create_image(const struct dc_view *v, const struct dc_ic_observation
  * the image since.
  */
 static void delete_image(const json_t *cron, enum dc_kube_kind kind, const json_t *image,
-                         struct dc_outcome *out)
+                         bool is_redundant, struct dc_outcome *out)
 {
-    dc_destroy_unchanged(out, kind, image, dc_user_order(cron, dc_uid(image)));
+    /* A failed import, or a PVC that a snapshot replaces, may be from an earlier DataImportCron. */
+    const char *owner = is_redundant ? dc_json_label(image, DC_DS_LABEL_CRON) : dc_name(cron);
+
+    dc_destroy_unchanged(out, kind, image, dc_retention(cron, DC_DS_LABEL_CRON, owner));
 }
 
 static void add_action(struct dc_view *v, const struct dc_ic_observation *s,
@@ -236,11 +239,12 @@ static void add_action(struct dc_view *v, const struct dc_ic_observation *s,
                  dc_ic_datasource_patch(s->cron, s->datasource, &o->image));
         break;
     case DC_IC_REMOVE_IMAGE:
-        delete_image(s->cron, kind, image, out);
+        delete_image(s->cron, kind, image,
+                     strcmp(name, s->image) == 0 && o->image.step != DC_IC_COMPLETE, out);
         break;
     case DC_IC_REMOVE_CLAIM:
         delete_image(s->cron, DC_KUBE_DATAVOLUME, dc_view_get(v, DC_KUBE_DATAVOLUME, ns, name),
-                     out);
+                     true, out);
         break;
     }
 }

@@ -252,8 +252,10 @@ static void observe_datasource(struct dc_view *v, const json_t *cron,
     o->datasource.image = dc_json_text_or_empty(s->datasource, o->datasource.snapshot
                                                                    ? "spec.source.snapshot.name"
                                                                    : "spec.source.pvc.name");
-    if (!s->datasource)
+    if (!s->datasource) {
+        o->datasource.state = DC_IC_NO_DATASOURCE;
         return;
+    }
     if (!o->datasource.cron || !o->datasource.cron[0]) {
         o->datasource.cron = "";
         o->datasource.state = DC_IC_UNMANAGED;

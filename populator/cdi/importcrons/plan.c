@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/num.h"
+#include "importcrons/retention.h"
 
 /* Polls are jittered by up to a tenth of the schedule's interval, but no more than this. */
 #define SPREAD_S 60
@@ -125,26 +126,10 @@ static enum dc_ic_action plan_poll(const struct dc_ic_observed *o, struct dc_ic_
 
 /* --- Images --- */
 
-static bool is_complete(const struct dc_ic_observed *o)
-{
-    return o->has_image && o->image.step == DC_IC_COMPLETE && !o->image.deleting;
-}
-
 static bool lacks_snapshot(const struct dc_ic_observed *o)
 {
-    return is_complete(o) && o->wants_snapshots && !o->lacks_class && !o->image.snapshot &&
-           !o->image.has_snapshot;
-}
-
-static bool is_named(const struct dc_ic_observed *o, const char *image, bool snapshot)
-{
-    return strcmp(o->datasource.image, image) == 0 && o->datasource.snapshot == snapshot;
-}
-
-static bool is_current(const struct dc_ic_observed *o)
-{
-    return is_complete(o) && o->datasource.state == DC_IC_OWN &&
-           is_named(o, o->image.name, o->image.snapshot);
+    return dc_ic_is_image_complete(o) && o->wants_snapshots && !o->lacks_class &&
+           !o->image.snapshot && !o->image.has_snapshot;
 }
 
 static bool is_used_last(const struct dc_ic_observed *o)
@@ -161,117 +146,10 @@ static enum dc_ic_action plan_image(const struct dc_ic_observed *o)
         return DC_IC_CREATE_DATASOURCE;
     if (o->digest[0] && !o->has_image && !o->name_taken)
         return DC_IC_CREATE_IMAGE;
-    if (!is_complete(o) || is_current(o) || o->datasource.state != DC_IC_OWN)
+    if (!dc_ic_is_image_complete(o) || dc_ic_is_image_current(o) ||
+        o->datasource.state != DC_IC_OWN)
         return DC_IC_REST;
     return is_used_last(o) ? DC_IC_MOVE_DATASOURCE : DC_IC_TOUCH_IMAGE;
-}
-
-/*
- * Returns true if the image is unused, and is neither the DataSource's current image nor its
- * next.
- */
-static bool is_removable(const struct dc_ic_observed *o, const struct dc_ic_image *image)
-{
-    return !image->deleting && !image->needed && !image->may_have_data &&
-           strcmp(image->name, o->datasource.image) != 0 &&
-           !(o->has_image && strcmp(image->name, o->image.name) == 0);
-}
-
-/*
- * Counts the complete images that supersede `old`. An older image that is kept only for a
- * running clone does not count.
- */
-static unsigned count_successors(const struct dc_ic_observed *o, const struct dc_ic_image *old)
-{
-    unsigned n = 0;
-
-    for (const struct dc_ic_image *image = o->images; image < o->images + o->n_images; image++)
-        n += image != old && image->step == DC_IC_COMPLETE && !image->deleting &&
-             (strcmp(image->used, old->used) >= 0 ||
-              strcmp(image->name, o->datasource.image) == 0);
-    return n;
-}
-
-/*
- * Returns an outdated unfinished image, or else the least recently used one beyond
- * importsToKeep. Never returns the last complete image.
- */
-static const char *find_victim(const struct dc_ic_observed *o)
-{
-    const struct dc_ic_image *oldest = NULL;
-
-    for (size_t i = 0; i < o->n_images; i++) {
-        const struct dc_ic_image *image = &o->images[i];
-
-        if (!is_removable(o, image))
-            continue;
-        if (image->step != DC_IC_COMPLETE)
-            return image->name;
-        if (!oldest || strcmp(image->used, oldest->used) < 0)
-            oldest = image;
-    }
-    if (!oldest || o->keeps_all || count_successors(o, oldest) < DC_MAX(o->keep, 1u))
-        return NULL;
-    return oldest->name;
-}
-
-static bool is_wanted_as_claim(const struct dc_ic_observed *o, const struct dc_ic_image *image)
-{
-    return o->wants_claims && o->has_image && strcmp(image->name, o->image.name) == 0;
-}
-
-/*
- * Returns the current image's name if its PVC has replaced its snapshot, and the snapshot is
- * unused.
- */
-static const char *find_snapshot(const struct dc_ic_observed *o)
-{
-    for (size_t i = 0; i < o->n_images && is_current(o) && !o->image.snapshot; i++) {
-        const struct dc_ic_image *image = &o->images[i];
-
-        if (image->snapshot && is_wanted_as_claim(o, image) && !image->deleting &&
-            !image->needed && !o->keeps_all)
-            return image->name;
-    }
-    return NULL;
-}
-
-/* Returns the name of a snapshot image whose PVC is not needed any more. */
-static const char *find_claim(const struct dc_ic_observed *o)
-{
-    for (size_t i = 0; i < o->n_images; i++) {
-        const struct dc_ic_image *image = &o->images[i];
-
-        if (image->needs_claim)
-            continue;
-        if (image->has_claim && image->step == DC_IC_COMPLETE && !image->deleting &&
-            !image->needed && !is_named(o, image->name, false) && !is_wanted_as_claim(o, image))
-            return image->name;
-    }
-    return NULL;
-}
-
-/*
- * A clone that has lost its origin is replaced by an import. A wrong checksum is retried after
- * each poll, because a server may have the new checksum file before it has the new image.
- */
-static bool is_worth_another_try(const struct dc_ic_observed *o)
-{
-    return o->has_image && !o->image.deleting && !o->image.may_have_data &&
-           (o->image.obstacle == DC_IC_ORIGIN_DELETED ||
-            (o->image.rejected_s > 0 && o->image.rejected_s < o->last_poll_s));
-}
-
-/* Old images are deleted only once the desired image exists. */
-static enum dc_ic_action plan_removal(const struct dc_ic_observed *o, struct dc_ic_plan *p)
-{
-    p->victim = find_claim(o);
-    if (p->victim)
-        return DC_IC_REMOVE_CLAIM;
-    p->victim = is_worth_another_try(o) ? o->image.name : find_snapshot(o);
-    if (!p->victim && o->has_image)
-        p->victim = find_victim(o);
-    return p->victim ? DC_IC_REMOVE_IMAGE : DC_IC_REST;
 }
 
 /* --- Conditions and events --- */
@@ -389,7 +267,7 @@ static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_conditi
             o->digest_was_polled ? "Decant polls again; if the ETag or date differs for each "
                                    "request, use a checksum file"
                                  : "Set sourceDesiredDigest to the digest of a stored image");
-    else if (!is_complete(o))
+    else if (!dc_ic_is_image_complete(o))
         set_condition(c, false, "ImportProgressing", "%s %s is not complete yet",
                       o->image.snapshot ? "VolumeSnapshot" : "DataVolume", o->image.name);
     else if (cannot_note_version(o))
@@ -402,7 +280,8 @@ static void plan_up_to_date(const struct dc_ic_observed *o, struct dc_ic_conditi
                           ? o->poll.problem
                           : "polling the source is overdue by an hour or more; check the "
                             "Import dataimportcron-UID and the node agents");
-    else if (o->datasource.refusal && o->datasource.state != DC_IC_UNMANAGED && !is_current(o))
+    else if (o->datasource.refusal && o->datasource.state != DC_IC_UNMANAGED &&
+             !dc_ic_is_image_current(o))
         set_condition(c, false, "Outdated", "DataSource %s cannot be pointed at %s: %s",
                       datasource, o->image.name, o->datasource.refusal);
     else if (o->datasource.state == DC_IC_UNMANAGED)
@@ -445,13 +324,14 @@ void dc_ic_plan_next(const struct dc_ic_observed *o, struct dc_ic_plan *ret)
     plan_up_to_date(o, &ret->up_to_date);
     plan_event(o, ret);
     plan_times(o, ret);
-    if (o->datasource.state == DC_IC_OTHER_CRON)
+    if (o->datasource.state == DC_IC_OTHER_CRON ||
+        o->datasource.state == DC_IC_DATASOURCE_UNKNOWN)
         return;
     ret->action = plan_poll(o, ret);
     if (ret->action == DC_IC_REST || (o->poll.gives_way && plan_image(o) != DC_IC_REST))
         ret->action = plan_image(o);
     if (ret->action == DC_IC_REST)
-        ret->action = plan_removal(o, ret);
+        ret->action = dc_ic_plan_removal(o, ret);
     describe_refused_removal(o, ret);
     if (ret->action == DC_IC_REST && lacks_snapshot(o) && !o->name_taken)
         ret->action = DC_IC_CREATE_SNAPSHOT;

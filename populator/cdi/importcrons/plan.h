@@ -25,7 +25,13 @@
 
 #include "runtime/schedule/schedule.h"
 
-enum dc_ic_step { DC_IC_WAITING, DC_IC_RUNNING, DC_IC_FAILED, DC_IC_COMPLETE };
+enum dc_ic_step {
+    DC_IC_STEP_UNKNOWN,
+    DC_IC_WAITING,
+    DC_IC_RUNNING,
+    DC_IC_FAILED,
+    DC_IC_COMPLETE
+};
 
 /* Why an unfinished image cannot get its data. */
 enum dc_ic_obstacle {
@@ -65,6 +71,7 @@ enum dc_ic_poll {
 };
 
 enum dc_ic_datasource {
+    DC_IC_DATASOURCE_UNKNOWN,
     DC_IC_NO_DATASOURCE,
     DC_IC_OWN,
     DC_IC_UNMANAGED,  /* It has no DataImportCron label, so somebody else manages it. */

@@ -303,7 +303,7 @@ static void conditions_of_progress(void **state)
     };
 
     (void)state;
-    for (unsigned step = 0; step < DC_LEN(reasons); step++) {
+    for (unsigned step = DC_IC_WAITING; step < DC_LEN(reasons); step++) {
         struct dc_ic_observed o = make_settled();
         struct dc_ic_plan p;
 

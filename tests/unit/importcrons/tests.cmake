@@ -3,3 +3,5 @@ foreach(module importcrons_plan importcrons_objects importcrons_observe importcr
     decant_test(unit ${module} SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c
         LINK decant_importcrons)
 endforeach()
+decant_scene_test(importcrons_images decant_importcrons)
+decant_test(unit importcrons_retention LINK decant_importcrons)

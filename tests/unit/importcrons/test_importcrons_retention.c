@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_importcrons_retention.c - which golden images may be deleted, given the plan's facts. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "importcrons/retention.h"
+
+/*
+ * An image is a digit, which is its name and its time of last use, followed by traits:
+ *
+ *   r  unfinished      ?  unknown state      x  being deleted    n  needed
+ *   d  may have data   o  origin deleted     s  snapshot         c  its PVC exists
+ *   i  the snapshot depends on that PVC      =  last used at time 2
+ *   f  rejected before the last poll         F  rejected at the last poll
+ */
+static struct dc_ic_image parse_image(const char *text)
+{
+    static const char *const names[] = {"0", "1", "2", "3"};
+
+    return (struct dc_ic_image){.name = names[text[0] - '0'],
+                                .used = strchr(text, '=') ? "2" : names[text[0] - '0'],
+                                .step = strchr(text, '?')   ? 0
+                                        : strchr(text, 'r') ? DC_IC_RUNNING
+                                                            : DC_IC_COMPLETE,
+                                .deleting = strchr(text, 'x'),
+                                .needed = strchr(text, 'n'),
+                                .may_have_data = strchr(text, 'd'),
+                                .obstacle = strchr(text, 'o') ? DC_IC_ORIGIN_DELETED
+                                                              : DC_IC_NO_OBSTACLE,
+                                .snapshot = strchr(text, 's'),
+                                .has_claim = strchr(text, 'c'),
+                                .needs_claim = strchr(text, 'i'),
+                                .rejected_s = strchr(text, 'f')   ? 1
+                                              : strchr(text, 'F') ? 2
+                                                                  : 0};
+}
+
+enum { KEEPS_ALL = 1, WANTS_PVCS = 2, UNMANAGED = 4, NOT_CREATED = 8 };
+
+struct row {
+    const char *images, *desired, *published;
+    unsigned keep, flags;
+    const char *expected;
+};
+
+static void check_row(const struct row *r, const char *beyond_the_end)
+{
+    struct dc_ic_image images[5];
+    struct dc_ic_observed o = {
+        .last_poll_s = 2,
+        .images = images,
+        .image = parse_image(r->desired),
+        .has_image = !(r->flags & NOT_CREATED),
+        .datasource = {.state = r->flags & UNMANAGED ? DC_IC_UNMANAGED : DC_IC_OWN,
+                       .image = parse_image(r->published).name,
+                       .snapshot = parse_image(r->published).snapshot},
+        .keep = r->keep,
+        .keeps_all = r->flags & KEEPS_ALL,
+        .wants_claims = r->flags & WANTS_PVCS,
+    };
+    struct dc_ic_plan plan = {0};
+    char text[32], result[32] = "";
+
+    (void)snprintf(text, sizeof text, "%s", r->images);
+    for (char *at = text, *word; (word = strsep(&at, " "));)
+        images[o.n_images++] = parse_image(word);
+    images[o.n_images] = parse_image(beyond_the_end);
+    const enum dc_ic_action action = dc_ic_plan_removal(&o, &plan);
+
+    if (action != DC_IC_REST)
+        (void)snprintf(result, sizeof result, "%s%s",
+                       action == DC_IC_REMOVE_CLAIM ? "PVC " : "", plan.victim);
+    if (strcmp(result, r->expected) != 0)
+        fail_msg("images %s, desired %s, published %s, flags %u: deletes '%s'", r->images,
+                 r->desired, r->published, r->flags, result);
+    assert_true(o.has_image || !dc_ic_is_image_complete(&o));
+}
+
+static void check_rows(const struct row *rows, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        check_row(&rows[i], "0r");
+        check_row(&rows[i], "3sc");
+    }
+}
+
+static void old_images_go_when_enough_newer_ones_are_complete(void **state)
+{
+    static const struct row rows[] = {
+        {"1 2 3", "3", "3", 2, 0, "1"},        {"2 1 3", "3", "3", 2, 0, "1"},
+        {"1= 2 3", "3", "3", 2, 0, "1"},       {"1 2 3", "3", "3", 3, 0, ""},
+        {"1 2 3", "3", "3", 1, KEEPS_ALL, ""}, {"1 2 3", "3", "3", 1, NOT_CREATED, ""},
+        {"1n 2 3", "3", "3", 1, 0, "2"},       {"1n 2 3", "3", "3", 2, 0, ""},
+        {"1x 2 3", "3", "3", 1, 0, "2"},       {"1 2x 3", "3", "3", 2, 0, ""},
+        {"1 2 3r", "3r", "2", 2, 0, ""},       {"1 2 3", "3", "1", 2, 0, "2"},
+        {"1 2 3", "1", "3", 1, 0, "2"},        {"1 3r", "3r", "0", 0, 0, ""},
+        {"1 3", "3", "3", 0, 0, "1"},          {"1r 3", "3", "3", 3, 0, "1"},
+        {"1rd 3", "3", "3", 1, 0, ""},         {"1? 3", "3", "3", 1, 0, ""},
+    };
+
+    (void)state;
+    check_rows(rows, DC_LEN(rows));
+}
+
+static void the_desired_image_is_retried_only_if_it_has_no_data(void **state)
+{
+    static const struct row rows[] = {
+        {"3r", "3r", "0", 1, 0, ""},
+        {"3r", "3ro", "0", 1, 0, "3"},
+        {"3r", "3rf", "0", 1, 0, "3"},
+        {"3r", "3rF", "0", 1, 0, ""},
+        {"3r", "3rod", "0", 1, 0, ""},
+        {"3r", "3rox", "0", 1, 0, ""},
+        {"3r", "3ro", "0", 1, NOT_CREATED, ""},
+    };
+
+    (void)state;
+    check_rows(rows, DC_LEN(rows));
+}
+
+static void one_form_of_an_image_goes_when_the_other_has_taken_over(void **state)
+{
+    static const struct row rows[] = {
+        {"3sc", "3s", "3s", 3, 0, "PVC 3"},
+        {"3sc", "3s", "3", 3, 0, ""},
+        {"3sci", "3s", "3s", 3, 0, ""},
+        {"3scr", "3s", "3s", 3, 0, ""},
+        {"3scx", "3s", "3s", 3, 0, ""},
+        {"3scn", "3s", "3s", 3, 0, ""},
+        {"3sc", "3s", "3s", 3, WANTS_PVCS, ""},
+        {"3sc", "3s", "3s", 3, WANTS_PVCS | NOT_CREATED, "PVC 3"},
+        {"2sc 3", "3", "3", 3, WANTS_PVCS, "PVC 2"},
+        {"3sc", "3", "3", 3, WANTS_PVCS, "3"},
+        {"3sc", "3", "3s", 3, WANTS_PVCS, ""},
+        {"3sc", "3", "2", 3, WANTS_PVCS, ""},
+        {"3sc", "3r", "3", 3, WANTS_PVCS, ""},
+        {"3sc", "3x", "3", 3, WANTS_PVCS, ""},
+        {"3scx", "3", "3", 3, WANTS_PVCS, ""},
+        {"3scn", "3", "3", 3, WANTS_PVCS, ""},
+        {"3sc", "3", "3", 3, WANTS_PVCS | KEEPS_ALL, ""},
+        {"3sc", "3", "3", 3, WANTS_PVCS | UNMANAGED, ""},
+        {"2s 3", "3", "3", 3, WANTS_PVCS, ""},
+    };
+
+    (void)state;
+    check_rows(rows, DC_LEN(rows));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(old_images_go_when_enough_newer_ones_are_complete),
+        cmocka_unit_test(the_desired_image_is_retried_only_if_it_has_no_data),
+        cmocka_unit_test(one_form_of_an_image_goes_when_the_other_has_taken_over),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
