@@ -92,6 +92,8 @@ static const char *find_reason(const struct dc_keeping *k, const struct dc_catal
         return "cannot be read";
     if (!b->is_ours)
         return b->owner.owner[0] ? "another owner" : "no owner's mark";
+    if (b->state == DC_BACKUP_UNREAD)
+        return "not read";
     if (dc_names_have(k->in_use, b->name))
         return "in use";
     if (b->state == DC_BACKUP_UNFINISHED)

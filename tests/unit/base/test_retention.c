@@ -17,6 +17,7 @@
 /*
  * One a day from Thursday, 29 January 2026. F: whole, i: of the one before, p: that and partial, H: i and held, P: i and
  * pinned, D: F and doubtful, space: none that day.
+ * q: F and partial, U: F and of unknown time.
  */
 static void tables(void **state)
 {
@@ -36,6 +37,10 @@ static void tables(void **state)
         {{.periods = {[DC_WEEKLY] = 9}}, "FFFFFFF", "x...x.x"},
         {{.periods = {[DC_MONTHLY] = 1}}, "FiiFiiF", "...x..x"},
         {{.periods = {[DC_MONTHLY] = 1}}, "FFipiiF", ".xxxx.x"},
+        {{.periods = {[DC_DAILY] = 9}}, "U", "x"},
+        {{.last = 1}, "FqFqq", "..x.x"},
+        {{.periods = {[DC_DAILY] = 2}}, "FFDF", ".xxx"},
+        {{.periods = {[DC_DAILY] = 2}}, "FFUF", ".x.x"},
         {{.last = 1}, "FFDD", ".xxx"},
         {{.periods = {[DC_MONTHLY] = 1}}, "FFFDFFF", "...xx.x"},
         {{.periods = {[DC_YEARLY] = 5}}, "FFFFF", "x...x"},
@@ -49,15 +54,18 @@ static void tables(void **state)
 
         for (const char *c = rows[r].series; *c; c++)
             if (*c != ' ')
-                series[n++] =
-                    (struct dc_retained){.time_s = dc_retention_time_of("db-20260129-020000") +
-                                                   (c - rows[r].series) * DAY_S,
-                                         .partial = *c == 'p',
-                                         .held = *c == 'H',
-                                         .pinned = *c == 'P',
-                                         .doubtful = *c == 'D',
-                                         .base = !strchr("FD", *c)};
+                series[n++] = (struct dc_retained){
+                    .time_s = *c == 'U' ? 0
+                                        : dc_retention_time_of("db-20260129-020000") +
+                                              (c - rows[r].series) * DAY_S,
+                    .partial = strchr("pq", *c),
+                    .held = *c == 'H',
+                    .pinned = *c == 'P',
+                    .doubtful = *c == 'D',
+                    .base = !strchr("FDqU", *c)};
+        series[n].kept = DC_KEPT_HELD | DC_KEPT_LAST;
         dc_retention_apply(&rows[r].rules, series, n);
+        assert_int_equal(series[n].kept, DC_KEPT_HELD | DC_KEPT_LAST);
         n = 0;
         for (size_t i = 0; rows[r].series[i]; i++)
             kept[i] = rows[r].series[i] == ' ' ? ' ' : series[n++].kept ? 'x' : '.';
@@ -86,6 +94,69 @@ static void a_month_begins_in_its_zone(void **state)
     assert_int_equal(series[1].kept, DC_KEPT_MONTHLY);
     assert_true(dc_retention_wants_whole(&rules, series, 1, series[1].time_s));
     assert_false(dc_retention_wants_whole(&rules, series, 2, series[2].time_s));
+}
+
+/* Backups are a second apart. F is a full one, and a space ends a day. */
+static void a_busy_day_ends_its_chain(void **state)
+{
+    static const struct {
+        const char *series;
+        bool wants_full;
+    } rows[] = {{"", true},
+                {"Fiiiiiii ", true},
+                {"Fiiiiiii", false},
+                {"iiiiiii ", false},
+                {"FFiiiiii ", false},
+                {"FiiiiiiF ", false},
+                {"F iiiiiii ", false},
+                {"F iiiiiiii ", true},
+                {"Fiiiiii i ", false}};
+    const struct dc_retention rules = {.periods = {[DC_DAILY] = 1}};
+
+    (void)state;
+    for (size_t r = 0; r < DC_LEN(rows); r++) {
+        /* The entry before the series must not be read. */
+        struct dc_retained room[16] = {{0}}, *series = room + 1;
+        int64_t time_s = 1;
+        size_t n = 0;
+
+        for (const char *c = rows[r].series; *c; time_s += *c++ == ' ' ? DAY_S : 1)
+            if (*c != ' ')
+                series[n++] = (struct dc_retained){.time_s = time_s, .base = *c == 'i'};
+        if (dc_retention_wants_whole(&rules, series, n, time_s) != rows[r].wants_full)
+            fail_msg("'%s'", rows[r].series);
+    }
+}
+
+static void only_a_period_with_a_rule_ends_a_chain(void **state)
+{
+    static const struct dc_zone utc;
+    const struct dc_retention none = {.zone = &utc}, monthly = {.periods = {[DC_MONTHLY] = 1}};
+    const struct dc_retained december = {.time_s = dc_retention_time_of("20251231-000000")};
+
+    (void)state;
+    assert_false(dc_retention_has_rule(&none));
+    assert_false(dc_retention_wants_whole(&none, &december, 1, december.time_s + DAY_S));
+    assert_true(dc_retention_wants_whole(&monthly, &december, 1, december.time_s + DAY_S));
+    assert_true(
+        dc_retention_wants_whole(&monthly, &december, 1, december.time_s + 365 * DAY_S));
+    assert_true(dc_retention_wants_whole(&monthly, NULL, 0, december.time_s));
+}
+
+static void each_reason_is_reported(void **state)
+{
+    struct dc_retained all[] = {{.held = true}, {.pinned = true}, {0}, {.base = 1}};
+    const struct dc_retention rules = {.last = 1};
+
+    (void)state;
+    /* A base that is not part of the series is left alone. */
+    dc_retention_apply(&rules, &all[3], 1);
+    assert_int_equal(all[2].kept, 0);
+    assert_int_equal(all[3].kept, DC_KEPT_LAST);
+    dc_retention_apply(&rules, all, DC_LEN(all));
+    assert_int_equal(all[0].kept, DC_KEPT_HELD);
+    assert_int_equal(all[1].kept, DC_KEPT_PINNED);
+    assert_int_equal(all[2].kept, DC_KEPT_NEEDED);
 }
 
 static size_t delete_outdated(struct dc_retained *series, size_t n)
@@ -130,12 +201,20 @@ static void times_in_names(void **state)
     assert_int_equal(dc_retention_time_of("db-20260230-020000"), 0);
     assert_int_equal(dc_retention_time_of("db-20260131-020000-a"), 0);
     assert_int_equal(dc_retention_time_of("db"), 0);
+    assert_int_equal(dc_retention_time_of(&"20260131-020000"[1]), 0);
+    assert_int_equal(dc_retention_time_of("a-name-without-a-time"), 0);
+    assert_int_equal(dc_retention_time_of("db-19691231-000000"), 0);
+    assert_int_equal(dc_retention_time_of("db-19700101-000001"), 1);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(tables), cmocka_unit_test(a_month_begins_in_its_zone),
+        cmocka_unit_test(tables),
+        cmocka_unit_test(only_a_period_with_a_rule_ends_a_chain),
+        cmocka_unit_test(each_reason_is_reported),
+        cmocka_unit_test(a_busy_day_ends_its_chain),
+        cmocka_unit_test(a_month_begins_in_its_zone),
         cmocka_unit_test(pruning_on_the_way_loses_nothing_and_keeps_no_old_chain),
         cmocka_unit_test(times_in_names)};
 

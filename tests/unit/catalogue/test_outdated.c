@@ -10,6 +10,7 @@
 
 #include "base/num.h"
 #include "catalogue/outdated.h"
+#include "lib/fault.h"
 
 enum { MOST = 16, DAY = 86400 };
 
@@ -19,16 +20,17 @@ enum { MOST = 16, DAY = 86400 };
  *   !  an object is missing   ?  a drill has failed   ~  suspect    -  partial, without data
  *   .  has only the logs      *  held                 #  no key     %  unreadable
  *   ^  archived               _  unfinished           @  of another owner
+ *   :  not read               /  deleted              0  began empty
+ *   $  has an owner marker    &  has no record        |  shares no blocks
+ *   >  needs the backup Z     +  of another schedule
  */
 static void add_trait(struct dc_backup *b, char trait)
 {
-    static const enum dc_backup_state states[128] = {['!'] = DC_BACKUP_DAMAGED,
-                                                     ['-'] = DC_BACKUP_PARTIAL,
-                                                     ['#'] = DC_BACKUP_UNOPENED,
-                                                     ['%'] = DC_BACKUP_UNREADABLE,
-                                                     ['_'] = DC_BACKUP_UNFINISHED};
+    static const enum dc_backup_state states[128] = {
+        ['!'] = DC_BACKUP_DAMAGED,    ['-'] = DC_BACKUP_PARTIAL, ['#'] = DC_BACKUP_UNOPENED,
+        ['%'] = DC_BACKUP_UNREADABLE, ['/'] = DC_BACKUP_GONE,    ['_'] = DC_BACKUP_UNFINISHED};
 
-    if (states[(int)trait])
+    if (states[(int)trait] || trait == ':')
         b->state = states[(int)trait];
     if (trait == '-' || trait == '.')
         json_array_remove(b->volumes, 0);
@@ -36,6 +38,18 @@ static void add_trait(struct dc_backup *b, char trait)
         b->missing = json_pack("[s]", "data");
     if (trait == '?')
         b->verdict.damage[0] = trait;
+    if (trait == '0')
+        b->lineages = json_pack("{ss}", "data", "start=empty line=new");
+    if (trait == '$')
+        b->owner.owner[0] = trait;
+    if (trait == '&')
+        b->record.time_s = 0;
+    if (trait == '|')
+        json_array_clear(b->needs);
+    if (trait == '>')
+        b->needs = json_pack("[s]", "Z");
+    if (trait == '+')
+        b->name = "W-19700102-000000";
     b->verdict.is_suspect |= trait == '~';
     b->held |= trait == '*';
     b->is_archived |= trait == '^';
@@ -43,12 +57,10 @@ static void add_trait(struct dc_backup *b, char trait)
     b->is_ours &= trait != '@';
 }
 
-static void check_row(const struct dc_keeping *k, const char *stored, const char *expected)
+static struct dc_catalogue make_catalogue(const char *stored)
 {
-    DC_AUTO(dc_catalogue_done)
     struct dc_catalogue c = {.backups = calloc(MOST, sizeof *c.backups)};
-    char names[MOST][2] = {0}, kept[MOST + 1] = "";
-    struct dc_err err = {0};
+    static char names[MOST][2];
 
     for (const char *at = stored; *at; at++) {
         if (!isalpha(*at)) {
@@ -69,6 +81,24 @@ static void check_row(const struct dc_keeping *k, const char *stored, const char
             .needs = islower(*at) && c.n > 0 ? json_pack("[s]", names[c.n - 1]) : NULL};
         c.n++;
     }
+    /* A loop that reads beyond the last backup finds one that changes its result. */
+    c.backups[c.n] = (struct dc_backup){.name = "end",
+                                        .volumes = c.backups->volumes,
+                                        .stored_s = INT32_MAX,
+                                        .has_manifests = true,
+                                        .is_ours = true,
+                                        .needs_unknown = true,
+                                        .state = DC_BACKUP_COMPLETE,
+                                        .kept = "end"};
+    return c;
+}
+
+static void check_row(const struct dc_keeping *k, const char *stored, const char *expected)
+{
+    DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(stored);
+    char kept[MOST + 1] = "";
+    struct dc_err err = {0};
+
     assert_int_equal(dc_outdated_decide(k, &c, &err), 0);
     dc_catalogue_foreach (&c, b)
         kept[strlen(kept)] = b->kept ? b->name[0] : '\0';
@@ -92,6 +122,9 @@ static void owners_and_prune_agree(void **state)
         {1, "Ab@C", "AbC"},    {1, "Ab@_C", "AbC"},   {1, "AB@", "AB"},
         {1, "A#b#C", "AbC"},   {1, "AB#", "AB"},      {1, "Ab%CD", "AbD"},
         {1, "A^B", "B"},       {1, "AB^", "AB"},      {2, "A^B^C", "BC"},
+        {1, "AB0", "AB"},      {1, "AB@C.", "ABC"},   {1, "ABC@", "BC"},
+        {1, "A:B", "AB"},      {2, "ABC-", "ABC"},    {1, "AB^C-", "ABC"},
+        {1, "AB^C~", "ABC"},   {2, "ABC@", "ABC"},    {2, "ABC~D", "BCD"},
     };
 
     (void)state;
@@ -102,13 +135,17 @@ static void owners_and_prune_agree(void **state)
 
 static void people_can_let_more_go(void **state)
 {
-    static const char *const data[] = {"data"}, *const key[] = {"old"};
+    static const char *const data[] = {"data"}, *const key[] = {"old"},
+                             *const name[] = {"A", ""};
 
     (void)state;
     check_row(&(struct dc_keeping){.rules.last = 1, .volumes_to_forget = {data, 1}}, "AbC.d.",
               "Cd");
     check_row(&(struct dc_keeping){.rules.last = 1, .keys_to_forget = {key, 1}}, "A#b#C", "C");
     check_row(&(struct dc_keeping){.rules.last = 1, .keys_to_forget = {key, 1}}, "AB#", "AB");
+    check_row(&(struct dc_keeping){.rules.last = 1, .keys_to_forget = {name, 2}}, "A#B#C",
+              "BC");
+    assert_false(dc_names_have((struct dc_names){name, 2}, ""));
 }
 
 static void only_the_owner_knows_what_is_written_or_read(void **state)
@@ -121,6 +158,103 @@ static void only_the_owner_knows_what_is_written_or_read(void **state)
     check_row(&(struct dc_keeping){.rules.last = 1, .is_owner = true}, "A_b", "Ab");
     check_row(&(struct dc_keeping){.is_owner = true}, "Ab_C", "AbC");
     check_row(&(struct dc_keeping){.rules.last = 1, .in_use = {read, 1}}, "AbcD", "AbD");
+}
+
+static void an_unfinished_backup_is_pruned_after_a_silent_day(void **state)
+{
+    static const struct {
+        const char *stored;
+        int64_t written_s, next_s, now_s;
+        bool is_kept;
+    } rows[] = {
+        {"A_B", 1, 2, DAY + 2, false}, {"A_B", 1, 2, DAY + 1, true},
+        {"A_B", 0, 2, DAY + 2, true},  {"A_B", 1, 1, DAY + 2, true},
+        {"A_B_", 1, 2, DAY + 2, true}, {"A_B$", 1, 2, DAY + 2, true},
+        {"BA_", 1, 2, DAY + 2, true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].stored);
+        struct dc_err err = {0};
+
+        dc_catalogue_find(&c, "A")->stored_s = rows[i].written_s;
+        dc_catalogue_find(&c, "B")->stored_s = rows[i].next_s;
+        assert_int_equal(
+            dc_outdated_decide(&(struct dc_keeping){.now_s = rows[i].now_s}, &c, &err), 0);
+        assert_int_equal(dc_catalogue_find(&c, "A")->kept != NULL, rows[i].is_kept);
+    }
+}
+
+static void a_base_is_needed_until_its_dependants_are_gone(void **state)
+{
+    static const struct {
+        const char *stored;
+        bool by_prune, by_owner;
+    } rows[] = {
+        {"Z", false, false},    {"Z>", false, false},   {"ZB", false, false},
+        {"Zb", true, true},     {"Zb/", false, false},  {"Zb|", false, true},
+        {"Zb|@", false, false}, {"ZBc|", false, false}, {"ZB/c|", false, true},
+        {"ZB_c|", false, true}, {"ZB+c|", false, true}, {"Z_b|", false, false},
+        {"ZB_", false, false},  {"ZB_&", true, true},   {"ZBC_&", false, false},
+        {"A>Z", true, true},    {"A>/Z", false, false}, {"AZ", false, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].stored);
+        const struct dc_backup *z = dc_catalogue_find(&c, "Z");
+
+        if (dc_outdated_is_needed(&(struct dc_keeping){0}, &c, z) != rows[i].by_prune ||
+            dc_outdated_is_needed(&(struct dc_keeping){.is_owner = true}, &c, z) !=
+                rows[i].by_owner)
+            fail_msg("%s", rows[i].stored);
+    }
+}
+
+static void the_first_backup_reports_why_it_is_kept(void **state)
+{
+    static const struct {
+        const char *stored, *reason;
+        unsigned periods;
+        size_t last_copies;
+    } rows[] = {
+        {"A", "last", DC_KEPT_DAILY | DC_KEPT_YEARLY, 2},
+        {"Ab", "daily", DC_KEPT_DAILY | DC_KEPT_YEARLY, 0},
+        {"AB.C.", "yearly", DC_KEPT_YEARLY, 1},
+        {"A@B", "no owner's mark", 0, 0},
+        {"A@$B", "another owner", 0, 2},
+        {"A_", "may be being written", 0, 0},
+    };
+    const struct dc_keeping k = {.rules.periods = {[DC_DAILY] = 2, [DC_YEARLY] = 1}};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].stored);
+        dc_autojson json_t *last_copies = dc_outdated_last_copies(&c, c.backups);
+        struct dc_err err = {0};
+
+        assert_int_equal(dc_outdated_decide(&k, &c, &err), 0);
+        assert_string_equal(c.backups->kept, rows[i].reason);
+        assert_int_equal(c.backups->periods, rows[i].periods);
+        assert_non_null(last_copies);
+        assert_int_equal(json_array_size(last_copies), rows[i].last_copies);
+    }
+}
+
+static void a_failed_allocation_is_reported(void **state)
+{
+    DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue("A");
+    struct dc_err err = {0};
+
+    (void)state;
+    t_fault_arm(0);
+    assert_int_equal(dc_outdated_decide(&(struct dc_keeping){0}, &c, &err), -1);
+    assert_string_equal(err.msg, "list of backups");
+    json_set_alloc_funcs(malloc, free);
+    t_fault_arm(0);
+    assert_null(dc_outdated_last_copies(&c, c.backups));
+    assert_true(t_fault_disarm());
 }
 
 static void a_damaged_day_does_not_count(void **state)
@@ -150,6 +284,10 @@ int main(void)
         cmocka_unit_test(owners_and_prune_agree),
         cmocka_unit_test(people_can_let_more_go),
         cmocka_unit_test(only_the_owner_knows_what_is_written_or_read),
+        cmocka_unit_test(an_unfinished_backup_is_pruned_after_a_silent_day),
+        cmocka_unit_test(a_base_is_needed_until_its_dependants_are_gone),
+        cmocka_unit_test(the_first_backup_reports_why_it_is_kept),
+        cmocka_unit_test(a_failed_allocation_is_reported),
         cmocka_unit_test(a_damaged_day_does_not_count),
         cmocka_unit_test(a_verdict_that_is_not_understood_is_a_suspicion),
     };
