@@ -87,12 +87,72 @@ static void check_new_content(const json_t *volume)
                 content ? content : "(deleted storage)", source ? source : "its source");
 }
 
+/* Returns the VolumeSnapshot for an entry of a snapshot's or restore's status.volumes. */
+static const json_t *get_volume_snapshot(const json_t *owner, const json_t *entry)
+{
+    return sim_get(DC_KUBE_SNAPSHOT, sim_namespace(owner),
+                   dc_json_str(entry, "volumeSnapshotName"));
+}
+
+/* When a snapshot or restore succeeds, each PVC has held the content of its VolumeSnapshot. */
+static void check_success(const struct sim_change *change)
+{
+    const json_t *after = change->after, *entry;
+    size_t i;
+
+    if (!dc_json_text_is(after, "status.phase", "Succeeded") ||
+        dc_json_text_is(change->before, "status.phase", "Succeeded"))
+        return;
+    json_array_foreach (dc_json_at(after, "status.volumes"), i, entry) {
+        const json_t *claim =
+            sim_get(DC_KUBE_PVC, sim_namespace(after), dc_json_str(entry, "claimName"));
+        /* Where the PVC keeps its name, do not rely on the restore's own record. */
+        const json_t *source = sim_get(DC_KUBE_WORKLOADSNAPSHOT, sim_namespace(after),
+                                       dc_json_str(after, "spec.snapshotName"));
+        const json_t *original = dc_json_find(dc_json_at(source, "status.volumes"), "claimName",
+                                              dc_json_text_or_empty(entry, "claimName"));
+        const char *content =
+            sim_content(get_volume_snapshot(after, original ? original : entry));
+
+        /* The scenario may have deleted either of them. */
+        if (claim && content && content[0])
+            sim_require(sim_get_handle(claim) &&
+                            has_held(sim_get_location(sim_get_handle(claim)), content),
+                        "wrong content: %s has succeeded, but PVC %s never had '%s'",
+                        sim_name(after), sim_name(claim), content);
+    }
+}
+
 /* --- No data lost --- */
 
 static bool is_deletion(const struct sim_change *change)
 {
     return change->before && !dc_json_is_deleting(change->before) &&
            (!change->after || dc_json_is_deleting(change->after));
+}
+
+/* Returns the restore that has begun to replace this PVC, or NULL. */
+static const json_t *find_replacing_restore(const json_t *claim)
+{
+    sim_each (restore, DC_KUBE_WORKLOADRESTORE, sim_namespace(claim))
+        if (dc_json_bool(restore, "status.replacing") &&
+            dc_json_find(dc_json_at(restore, "status.volumes"), "replacedUID", sim_uid(claim)))
+            return restore;
+    return NULL;
+}
+
+/* A restore that can be undone may discard only the data that its undo snapshot contains. */
+static bool may_discard(const json_t *restore, const json_t *claim)
+{
+    const json_t *undo = sim_get(DC_KUBE_WORKLOADSNAPSHOT, sim_namespace(restore),
+                                 dc_json_str(restore, "status.undo.snapshotName"));
+    const json_t *entry =
+        dc_json_find(dc_json_at(undo, "status.volumes"), "claimName", sim_name(claim));
+    const char *saved = sim_content(get_volume_snapshot(restore, entry));
+
+    if (!dc_json_text_is(restore, "status.undo.phase", "Ready"))
+        return !dc_json_text_is(restore, "spec.undo.policy", "Required");
+    return saved && sim_content(claim) && strcmp(saved, sim_content(claim)) == 0;
 }
 
 static bool gives_up_data(const struct sim_change *deletion)
@@ -103,12 +163,13 @@ static bool gives_up_data(const struct sim_change *deletion)
     if (strcmp(deletion->by, "test") == 0)
         return !dc_volume_is_retained(volume) ||
                sim_count(DC_KUBE_WORKLOADRESTORE, sim_namespace(claim)) > 0;
-    /* The controller may delete the PVCs that it manages, and those that a restore replaces. */
+    if (find_replacing_restore(claim))
+        return may_discard(find_replacing_restore(claim), claim);
+    /* The controller may delete the PVCs that it manages. */
     return strcmp(deletion->by, "controller") != 0 ||
            dc_json_at(claim, "metadata.ownerReferences") ||
            dc_json_label(claim, DC_LABEL_TEMPORARY) ||
-           dc_json_label(claim, "cdi.kubevirt.io/dataImportCron") ||
-           sim_count(DC_KUBE_WORKLOADRESTORE, sim_namespace(claim)) > 0;
+           dc_json_label(claim, "cdi.kubevirt.io/dataImportCron");
 }
 
 static void follow_claim(const struct sim_change *change)
@@ -146,8 +207,34 @@ static void follow_volume(const struct sim_change *change)
         sim_expect_content(sim_get_handle(before), NULL);
 }
 
+/* The controller never deletes a snapshot that is on hold, or a published golden image. */
+static void check_retention(enum dc_kube_kind kind, const json_t *deleted)
+{
+    const char *ns = sim_namespace(deleted);
+    const json_t *cron = sim_get(DC_KUBE_IMPORTCRON, ns,
+                                 dc_json_label(deleted, "cdi.kubevirt.io/dataImportCron"));
+    const json_t *source =
+        sim_get(DC_KUBE_DATASOURCE, ns, dc_json_str(cron, "spec.managedDataSource"));
+    const char *path =
+        kind == DC_KUBE_SNAPSHOT ? "spec.source.snapshot.name" : "spec.source.pvc.name";
+    const json_t *data =
+        kind == DC_KUBE_DATAVOLUME ? sim_get(DC_KUBE_PVC, ns, sim_name(deleted)) : deleted;
+
+    sim_require(!dc_json_bool(deleted, "spec.hold"), "data lost: %s was on hold",
+                sim_name(deleted));
+    sim_require(!dc_json_text_is(source, path, sim_name(deleted)) || !sim_content(data),
+                "data lost: a DataSource points to %s", sim_name(deleted));
+}
+
 void sim_follow_user_data(const struct sim_change *change)
 {
+    const bool by_controller = strcmp(change->by, "controller") == 0;
+
+    if (by_controller && is_deletion(change))
+        check_retention(change->kind, change->before);
+    if (by_controller &&
+        (change->kind == DC_KUBE_WORKLOADSNAPSHOT || change->kind == DC_KUBE_WORKLOADRESTORE))
+        check_success(change);
     if (change->kind == DC_KUBE_PVC)
         follow_claim(change);
     else if (change->kind == DC_KUBE_PV && change->before)
