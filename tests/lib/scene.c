@@ -118,7 +118,7 @@ void scene_add(struct scene *s, bool condition, const char *fmt, ...)
     assert_true(dc_buf_addf(&s->result, "%s%s", s->result.len > 0 ? " " : "", word));
 }
 
-/* Describes a JSON Patch by the last part of each path: "?tested", "-removed" or "key=value". */
+/* Describes a JSON Patch by the end of each path: "?tested", "-removed" or "key=value". */
 static void add_patch(struct scene *s, const json_t *patch)
 {
     const json_t *operation;

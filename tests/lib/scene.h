@@ -41,7 +41,7 @@ typedef void scene_fn(struct scene *s);
 
 /* Fails unless `run` gives the expected result for `base` plus each row's changes. */
 void scene_check(const char *base, const struct scene_row *rows, size_t n, scene_fn *run);
-/* Like scene_check(), but later rows list only the words that differ from the first: "-a +b". */
+/* Like scene_check(), but later rows list the words that differ from the first: "-a +b". */
 void scene_check_differences(const char *base, const struct scene_row *rows, size_t n,
                              scene_fn *run);
 

@@ -183,7 +183,7 @@ static void create_image(const struct dc_view *v, const struct dc_ic_observation
 static void delete_image(const json_t *cron, enum dc_kube_kind kind, const json_t *image,
                          bool is_redundant, struct dc_outcome *out)
 {
-    /* A failed import, or a PVC that a snapshot replaces, may be from an earlier DataImportCron. */
+    /* A failed import or a snapshot's PVC may be from an earlier DataImportCron. */
     const char *owner = is_redundant ? dc_json_label(image, DC_DS_LABEL_CRON) : dc_name(cron);
 
     dc_destroy_unchanged(out, kind, image, dc_retention(cron, DC_DS_LABEL_CRON, owner));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * exports/drill_result.c - decides whether a restore test of one volume has succeeded, and which
- * of its temporary objects may be deleted.
+ * exports/drill_result.c - decides whether a restore test of one volume has succeeded, and
+ * which of its temporary objects may be deleted.
  */
 #include "exports/drill_volume.h"
 

@@ -191,7 +191,7 @@ static bool is_available(const struct dc_wr_observation *s, const json_t *volume
             dc_json_text_is(ref, "name", dc_json_text_or_empty(volume, "claimName")));
 }
 
-/* A restore of etcd can hide that the WorkloadRestore finished, and that the new PV was used. */
+/* A restore of etcd can hide that the WorkloadRestore finished, and the new PV was used. */
 static struct dc_permit judge_new_volume(const struct dc_wr_observation *s,
                                          const struct dc_wr_objects *x, bool is_handed_over)
 {

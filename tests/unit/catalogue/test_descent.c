@@ -15,8 +15,8 @@
 #define BACKUPS_MAX 8
 
 /*
- * Builds a catalogue with one backup a day, from DAY(2) on. Each is described by its lineage and
- * by these further words, which the parser of lineages ignores:
+ * Builds a catalogue with one backup a day, from DAY(2) on. Each is described by its lineage
+ * and by these further words, which the parser of lineages ignores:
  *
  *   unowned, foreign  no owner, or another one      ours    counts as the caller's
  *   unfinished        has no manifests              logs    has only another volume

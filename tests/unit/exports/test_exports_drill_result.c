@@ -8,24 +8,21 @@
 #define OWNED(key, kind, owner)                                                            \
     key ".metadata={'name':'" NAME "','ownerReferences':[{'kind':'" kind "','uid':'" owner \
         "'}]} "
-#define DRILL                                                                                  \
-    "e.kind=VolumeExport volume.spec={'s3':{'url':'u'},'checksum':'c'} " OWNED(                \
-        "i", "VolumeExport",                                                                   \
-        "e") "i.kind=Import i.metadata.generation=1 "                                          \
-             "i.spec={'s3':{'url':'u'},'checksum':'c','exact':{}} " OWNED(                     \
-                 "pvc", "Import", "i") "pvc.kind=PersistentVolumeClaim pvc#" DC_LABEL_DRILL_OF \
-                                       "=e "                                                   \
-                                       "pvc.spec.dataSourceRef={'apiGroup':'" DC_KUBE_GROUP    \
-                                       "','kind':'Import','name':'" NAME "'} "                 \
-                                       "pvc.spec.volumeName=pv pvc.status.phase=Bound "        \
-                                       "pv.kind=PersistentVolume "                             \
-                                       "pv.spec.claimRef.uid=pvc pv@" DC_NOTE_POPULATED_FROM   \
-                                       "=n/x "
-#define PENDING                       \
-    "pvc.status=null " OWNED(         \
-        "p", "PersistentVolumeClaim", \
-        "pvc") "p.kind=Population "   \
-               "p.status.conditions=[{'type':'Populated','message':'state'}] "
+// clang-format off
+#define DRILL \
+    "e.kind=VolumeExport volume.spec={'s3':{'url':'u'},'checksum':'c'} " \
+    OWNED("i", "VolumeExport", "e") "i.kind=Import i.metadata.generation=1 " \
+    "i.spec={'s3':{'url':'u'},'checksum':'c','exact':{}} " \
+    OWNED("pvc", "Import", "i") "pvc.kind=PersistentVolumeClaim pvc#" DC_LABEL_DRILL_OF "=e " \
+    "pvc.spec.dataSourceRef={'apiGroup':'" DC_KUBE_GROUP "','kind':'Import','name':'" NAME "'} " \
+    "pvc.spec.volumeName=pv pvc.status.phase=Bound pv.kind=PersistentVolume " \
+    "pv.spec.claimRef.uid=pvc pv@" DC_NOTE_POPULATED_FROM "=n/x "
+// clang-format on
+// clang-format off
+#define PENDING \
+    "pvc.status=null " OWNED("p", "PersistentVolumeClaim", "pvc") "p.kind=Population " \
+    "p.status.conditions=[{'type':'Populated','message':'state'}] "
+// clang-format on
 #define FAILS    "p.status.error.message=error p.status.error.reason="
 #define TAMPERED "failed somebody has"
 

@@ -10,36 +10,21 @@
 
 #define NAME       "os-0123456789ab"
 #define IMAGE(key) key ".metadata.name=" NAME " " key "#" DC_DS_LABEL_CRON "=cron "
-#define CRON                                                                                                    \
-    "cron.kind=DataImportCron cron.spec.managedDataSource=os " IMAGE(                                           \
-        "dv") "dv.kind=DataVolume dv.status.phase=Succeeded " IMAGE("pvc") "pvc.kind="                          \
-                                                                           "PersistentVolumeC"                  \
-                                                                           "laim "                              \
-                                                                           "pvc.status.phase="                  \
-                                                                           "Bound "                             \
-                                                                           "pvc.metadata."                      \
-                                                                           "ownerReferences=["                  \
-                                                                           "{'kind':'"                          \
-                                                                           "DataVolume'}] "                     \
-                                                                           "pvc.spec={'"                        \
-                                                                           "volumeName':'pv',"                  \
-                                                                           "'storageClassName"                  \
-                                                                           "':'class'} "                        \
-                                                                           "pv.kind="                           \
-                                                                           "PersistentVolume "                  \
-                                                                           "pv.spec={'csi':{'"                  \
-                                                                           "driver':'d'},'"                     \
-                                                                           "claimRef':{'uid':"                  \
-                                                                           "'pvc'}} "                           \
-                                                                           "class.kind="                        \
-                                                                           "StorageClass "                      \
-                                                                           "class"                              \
-                                                                           "@" DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME \
-                                                                           "='true' "
-#define SNAPSHOT                                        \
-    IMAGE("vs")                                         \
-    "vs.kind=VolumeSnapshot vs.status.readyToUse=true " \
+// clang-format off
+#define CRON \
+    "cron.kind=DataImportCron cron.spec.managedDataSource=os " \
+    IMAGE("dv") "dv.kind=DataVolume dv.status.phase=Succeeded " \
+    IMAGE("pvc") "pvc.kind=PersistentVolumeClaim pvc.status.phase=Bound " \
+    "pvc.metadata.ownerReferences=[{'kind':'DataVolume'}] " \
+    "pvc.spec={'volumeName':'pv','storageClassName':'class'} " \
+    "pv.kind=PersistentVolume pv.spec={'csi':{'driver':'d'},'claimRef':{'uid':'pvc'}} " \
+    "class.kind=StorageClass class@" DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME "='true' "
+// clang-format on
+// clang-format off
+#define SNAPSHOT \
+    IMAGE("vs") "vs.kind=VolumeSnapshot vs.status.readyToUse=true " \
     "vs.spec.source.persistentVolumeClaimName=" NAME " "
+// clang-format on
 #define PENDING     "dv.status=null pvc.status=null "
 #define UNPOPULATED "pvc.spec.dataSourceRef={'apiGroup':'" DC_KUBE_GROUP "','kind':'Import'} "
 #define LONE        "dv=null pvc.metadata.ownerReferences=null "

@@ -25,13 +25,14 @@ static void reconcile_snapshot(struct scene *s)
 }
 
 /* The condition has its reason already, so that no metric is counted. */
-#define TAKEN                                                                          \
-    SNAPSHOT(1)                                                                        \
-    "s1.status.phase=InProgress s1.spec.deadlineSeconds=9 "                            \
+// clang-format off
+#define TAKEN \
+    SNAPSHOT(1) "s1.status.phase=InProgress s1.spec.deadlineSeconds=9 " \
     "s1.status.conditions=[{'type':'Ready','reason':'Ready'}] v1.kind=VolumeSnapshot " \
-    "v1#" DC_WS_LABEL_UID "=s1 v1#" DC_WS_LABEL_NAME "=s1 "                            \
-    "v1.spec.source.persistentVolumeClaimName=data "                                   \
+    "v1#" DC_WS_LABEL_UID "=s1 v1#" DC_WS_LABEL_NAME "=s1 " \
+    "v1.spec.source.persistentVolumeClaimName=data " \
     "v1.status={'creationTime':'t','readyToUse':true} "
+// clang-format on
 #define FAILED "s1.status.phase=Failed "
 
 static void a_snapshot_trusts_and_deletes_only_its_own_volume_snapshots(void **state)

@@ -11,16 +11,19 @@
     "c" #n "={'kind':'VolumeSnapshotContent','status':{'snapshotHandle':'s'},"    \
     "'spec':{" DRIVER ",'source':{'volumeHandle':'h'},'deletionPolicy':'Delete'," \
     "'volumeSnapshotRef':{'namespace':'n','name':'v" #n "'}}} "
-#define FULL                                                                               \
-    SCHEDULE CONTENT(1) CONTENT(2)                                                         \
-        CONTENT(3) "data.kind=PersistentVolumeClaim data.spec.volumeName=pv "              \
-                   "pv.kind=PersistentVolume pv.spec.csi={" DRIVER ",'volumeHandle':'h'} " \
-                   "class.kind=StorageClass pv.spec.storageClassName=class "
+// clang-format off
+#define FULL \
+    SCHEDULE CONTENT(1) CONTENT(2) CONTENT(3) \
+    "data.kind=PersistentVolumeClaim data.spec.volumeName=pv " \
+    "pv.kind=PersistentVolume pv.spec.csi={" DRIVER ",'volumeHandle':'h'} " \
+    "class.kind=StorageClass pv.spec.storageClassName=class "
+// clang-format on
 #define LIMIT "starting=s4 class@" DC_NOTE_MAX_SNAPSHOTS "="
-#define REJECTED                                         \
-    SNAPSHOT(4)                                          \
-    "s4.status.phase=InProgress v4.kind=VolumeSnapshot " \
+// clang-format off
+#define REJECTED \
+    SNAPSHOT(4) "s4.status.phase=InProgress v4.kind=VolumeSnapshot " \
     "v4.status.error.message='too many snapshots' "
+// clang-format on
 #define RECORD  "db.status.lastEviction="
 #define EARLIER RECORD "{'neededBy':'t-20260101-000000','snapshotName':'s0'} "
 #define OWNED                 \
