@@ -132,6 +132,17 @@ int cli_gateway_get_status(struct cli_gateway *d, struct cli_gateway_reply *ret,
     return run_request(&v, &spec, err);
 }
 
+int cli_gateway_discard(struct cli_gateway *d, struct cli_gateway_reply *ret,
+                        struct dc_err *err)
+{
+    struct exchange v = {.gateway = d, .reply = ret};
+    struct dc_http_spec spec = spec_of(d);
+
+    spec.method = "DELETE";
+    spec.stall_timeout_s = STALL_S;
+    return run_request(&v, &spec, err);
+}
+
 int cli_gateway_put(struct cli_gateway *d, const struct cli_put *put,
                     struct cli_gateway_reply *ret, struct dc_err *err)
 {

@@ -196,9 +196,29 @@ static uint64_t first_byte(const struct upload *u, const struct cli_gateway_repl
 {
     bool same = reply->offset > 0 && reply->length == u->image.size &&
                 reply->offset < u->image.size &&
+                !cli_upload_has_other_file(&u->awaited, u->image.mark) &&
                 (u->sending || cli_upload_claim_begun(&u->awaited, u->image.mark));
 
     return same ? reply->offset : 0;
+}
+
+/*
+ * Prepare to send from offset 0. Old data of the same length is discarded before the Upload
+ * gets this file's fingerprint: if the PUT never arrived, a retry would resume on that data.
+ */
+static enum step begin_file(struct upload *u, const struct cli_gateway_reply *status,
+                            struct dc_err *err)
+{
+    struct cli_gateway_reply reply;
+
+    if (status->offset > 0 && status->length == u->image.size) {
+        if (cli_gateway_discard(&u->gateway, &reply, err) != 0)
+            return STEP_FAILED;
+        if (reply.status != 204)
+            return judge_answer(u, &reply, err);
+    }
+    return cli_upload_claim_note(&u->awaited, u->image.mark, err) == 0 ? STEP_DONE
+                                                                       : STEP_FAILED;
 }
 
 static enum step put_image(struct upload *u, const struct cli_gateway_reply *asked,
@@ -208,9 +228,10 @@ static enum step put_image(struct upload *u, const struct cli_gateway_reply *ask
         .image = &u->image, .from = first_byte(u, asked), .sent = on_sent, .arg = u};
     struct cli_gateway_reply reply;
 
-    if (p.from == 0)
-        cli_upload_claim_note(&u->awaited, u->image.mark);
-    else if (!u->sending)
+    const enum step begun = p.from == 0 ? begin_file(u, asked, err) : STEP_DONE;
+    if (begun != STEP_DONE)
+        return begun;
+    if (p.from > 0 && !u->sending)
         u->resumed = u->progress.resumed = p.from;
     u->progress.image = u->progress.total = u->image.size;
     u->progress.written = u->progress.pulled = p.from;

@@ -116,12 +116,12 @@ enum cli_awaits cli_upload_claim_ready(struct cli_upload_claim *a, uint64_t unti
                                        struct dc_err *err);
 /* If the gateway has rejected the data for lack of space, add the remedy to err. */
 void cli_upload_advise_on_space(const struct cli_upload_claim *a, struct dc_err *err);
-/*
- * Check and set the Upload's annotation with the fingerprint of the file that is being sent. A
- * failure to set it is ignored.
- */
+/* Whether the Upload is annotated with the file fingerprint `mark`. */
 bool cli_upload_claim_begun(const struct cli_upload_claim *a, const char *mark);
-void cli_upload_claim_note(struct cli_upload_claim *a, const char *mark);
+/* Whether the Upload is annotated with a fingerprint other than `mark`. */
+bool cli_upload_has_other_file(const struct cli_upload_claim *a, const char *mark);
+/* Annotate the Upload with `mark`. Fails only if another file's fingerprint may remain. */
+int cli_upload_claim_note(struct cli_upload_claim *a, const char *mark, struct dc_err *err);
 int cli_upload_claim_bound(struct cli_upload_claim *a, uint64_t until_ns, struct dc_err *err);
 void cli_upload_claim_done(struct cli_upload_claim *a);
 
@@ -154,6 +154,9 @@ struct cli_gateway_reply {
 
 int cli_gateway_get_status(struct cli_gateway *d, struct cli_gateway_reply *ret,
                            struct dc_err *err);
+/* Discard the data that has arrived so far. The gateway confirms with status 204. */
+int cli_gateway_discard(struct cli_gateway *d, struct cli_gateway_reply *ret,
+                        struct dc_err *err);
 
 struct cli_put {
     const struct cli_upload_file *image;

@@ -405,7 +405,12 @@ bool cli_upload_claim_begun(const struct cli_upload_claim *a, const char *mark)
     return has && strcmp(has, mark) == 0;
 }
 
-void cli_upload_claim_note(struct cli_upload_claim *a, const char *mark)
+bool cli_upload_has_other_file(const struct cli_upload_claim *a, const char *mark)
+{
+    return dc_json_annotation(a->observed, MARK_KEY) && !cli_upload_claim_begun(a, mark);
+}
+
+int cli_upload_claim_note(struct cli_upload_claim *a, const char *mark, struct dc_err *err)
 {
     dc_autojson json_t *body =
         json_pack("{s{s{ss}}}", "metadata", "annotations", MARK_KEY, mark);
@@ -413,10 +418,14 @@ void cli_upload_claim_note(struct cli_upload_claim *a, const char *mark)
                                             .ref = {DC_KUBE_UPLOAD, a->ns, a->upload, NULL},
                                             .body = body};
     dc_autojson json_t *after = NULL;
-    struct dc_err ignored = {0}; /* Without the annotation, a later run starts over. */
 
-    if (body)
-        (void)cli_ask_one(a->session, &request, &after, &ignored);
+    if (!body)
+        return no_memory(err);
+    if (cli_ask_one(a->session, &request, &after, err) != DC_KUBE_DONE &&
+        cli_upload_has_other_file(a, mark))
+        return dc_wrap(err, "cannot switch Upload %s/%s to a different file", a->ns, a->upload);
+    dc_err_clear(err); /* Without the annotation, a later run starts over. */
+    return 0;
 }
 
 /* --- Waiting until the PVC is Bound --- */

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/cli/test_cli_commands.c - runs whole commands against scripted servers. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "base/text/buf.h"
+#include "base/text/text.h"
+#include "cli/commands.h"
+#include "cli/upload.h"
+#include "copy/signals.h"
+#include "lib/dir_fixture.h"
+#include "lib/http_server.h"
+
+#define BODY(text) .body = (text), .len = sizeof(text) - 1
+
+static char *write_file(const char *dir, const char *name, const char *text)
+{
+    char *path = dc_asprintf("%s/%s", dir, name);
+    FILE *f = fopen(path, "w");
+
+    assert_true(f && fputs(text, f) >= 0);
+    assert_int_equal(fclose(f), 0);
+    return path;
+}
+
+static char *write_kubeconfig(const char *dir, struct t_server *api)
+{
+    dc_autofree char *text =
+        dc_asprintf("current-context: c\n"
+                    "contexts: [{name: c, context: {cluster: c, namespace: here}}]\n"
+                    "clusters: [{name: c, cluster: {server: '%s'}}]\n",
+                    t_server_url(api, ""));
+
+    assert_int_equal(setenv("no_proxy", "*", 1), 0);
+    return write_file(dir, "kubeconfig", text);
+}
+
+/* --- decant upload --- */
+
+#define FINGERPRINT DC_KUBE_GROUP "/upload-file"
+
+static struct upload_case {
+    const char *fingerprint; /* The Upload's annotation, or NULL. */
+    bool patch_denied;
+    bool busy;        /* The gateway rejects the first DELETE. */
+    bool disconnects; /* The first PUT is cut off. */
+    bool overwritten; /* Another client sends its file after the first PUT. */
+    const char *expected;
+} upload;
+static struct t_server *gateway;
+static struct dc_buf steps;
+static size_t logged_requests;
+
+static void log_step(const char *step)
+{
+    while (logged_requests < t_server_requests(gateway))
+        if (dc_starts_with(t_server_request(gateway, logged_requests++), "DELETE "))
+            assert_true(dc_buf_adds(&steps, "discard "));
+    assert_true(dc_buf_adds(&steps, step));
+}
+
+__typeof__(cli_ask_one) __real_cli_ask_one, __wrap_cli_ask_one;
+enum dc_kube_answer __wrap_cli_ask_one(struct cli_session *s,
+                                       const struct dc_kube_request *request, json_t **ret,
+                                       struct dc_err *err)
+{
+    static char stored[CLI_UPLOAD_MARK];
+
+    if (request->verb == DC_KUBE_MERGE_PATCH) {
+        if (upload.patch_denied) {
+            (void)dc_fail(err, DC_DENIED, 0, "forbidden");
+            return DC_KUBE_DENIED;
+        }
+        (void)snprintf(stored, sizeof stored, "%s",
+                       dc_json_annotation(request->body, FINGERPRINT));
+        upload.fingerprint = stored;
+        log_step("annotate ");
+        return DC_KUBE_DONE;
+    }
+    const enum dc_kube_answer answer = __real_cli_ask_one(s, request, ret, err);
+    if (answer == DC_KUBE_DONE)
+        (void)json_object_set_new(json_object_get(*ret, "metadata"), "annotations",
+                                  json_pack("{ss*}", FINGERPRINT, upload.fingerprint));
+    return answer;
+}
+
+__typeof__(cli_gateway_put) __wrap_cli_gateway_put;
+int __wrap_cli_gateway_put(struct cli_gateway *d, const struct cli_put *put,
+                           struct cli_gateway_reply *ret, struct dc_err *err)
+{
+    (void)d;
+    log_step(put->from > 0 ? "resume " : "send ");
+    if (!upload.disconnects)
+        return dc_fail(err, DC_CANCELLED, 0, "interrupted");
+    upload.disconnects = false;
+    if (upload.overwritten)
+        upload.fingerprint = "other";
+    put->sent(put->arg, 4);
+    *ret = (struct cli_gateway_reply){.err.kind = DC_REMOTE};
+    return 0;
+}
+
+/* The gateway has 4 bytes of another file of the same size. */
+static void upload_never_mixes_files(void **state)
+{
+    static const struct upload_case cases[] = {
+        {.fingerprint = "other", .expected = "discard annotate send end"},
+        {.fingerprint = "other", .patch_denied = true, .expected = "discard end"},
+        {.fingerprint = "other", .busy = true, .expected = "discard end"},
+        {.disconnects = true, .expected = "discard annotate send resume end"},
+        {.disconnects = true, .patch_denied = true, .expected = "discard send resume end"},
+        {.disconnects = true,
+         .overwritten = true,
+         .expected = "discard annotate send discard annotate send end"},
+    };
+    /* One object serves as the PVC, the Upload and the token's Secret. */
+    static const struct t_reply object = {
+        BODY("{\"metadata\":{\"name\":\"d\",\"uid\":\"1\"},\"data\":{\"token\":\"YWJj\"},"
+             "\"spec\":{\"volumeMode\":\"Block\",\"dataSourceRef\":{\"name\":\"d\","
+             "\"kind\":\"Upload\",\"apiGroup\":\"" DC_KUBE_GROUP "\"}},"
+             "\"status\":{\"tokenSecret\":\"d\","
+             "\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"}]}}")};
+    const struct t_reply partial = {BODY("{\"offset\":4,\"length\":9,\"ready\":true}")};
+    const struct t_reply busy = {.status = 409, BODY("{\"reason\":\"Busy\"}")};
+    const struct t_reply discarded = {.status = 204, BODY("")};
+    struct t_server *api = t_server_start(&object, 1);
+    char dir[FIXTURE_DIR];
+
+    (void)state;
+    fixture_dir(dir);
+    dc_autofree char *config = write_kubeconfig(dir, api);
+    dc_autofree char *file = write_file(dir, "disk.img", "123456789");
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        const struct t_reply script[] = {partial, cases[i].busy ? busy : discarded, partial,
+                                         discarded};
+
+        upload = cases[i];
+        gateway = t_server_start(script, DC_LEN(script));
+        steps = DC_BUF(1024);
+        logged_requests = 0;
+        const struct cli_settings s = {.kubeconfig = config,
+                                       .file = file,
+                                       .claim = "d",
+                                       .url = t_server_url(gateway, ""),
+                                       .content = CLI_CONTENT_IMAGE,
+                                       .patience_s = 60};
+        assert_int_not_equal(cli_upload(&s), COPY_EXIT_OK);
+        log_step("end");
+        assert_string_equal(steps.data, cases[i].expected);
+        dc_buf_free(&steps);
+        t_server_stop(gateway);
+    }
+    t_server_stop(api);
+    fixture_remove(dir);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(upload_never_mixes_files),
+    };
+
+    copy_stop_block();
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
