@@ -124,17 +124,30 @@ int cli_target_digest(const struct cli_target *t, bool (*step)(void *arg, uint64
     return cli_upload_file_digest(&image, "sha256", step, arg, ret, err);
 }
 
+/* Like rename(), but fails with EEXIST instead of replacing a file. */
+static int rename_if_absent(const char *from, const char *to)
+{
+    const int rc = renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE);
+    struct stat st;
+
+    if (rc == 0 || errno != EINVAL)
+        return rc;
+    /* NFS does not support RENAME_NOREPLACE. */
+    if (link(from, to) == 0)
+        return unlink(from);
+    /* Some FUSE file systems lack hard links too, so only a non-atomic check is possible. */
+    if (errno != EEXIST && lstat(to, &st) == 0)
+        errno = EEXIST;
+    return errno == ENOENT ? rename(from, to) : -1;
+}
+
 int cli_target_finish(struct cli_target *t, struct dc_err *err)
 {
     if (t->stream_digest)
         return 0;
     if (fsync(t->fd) != 0)
         return dc_fail(err, DC_DEVICE, errno, "write %s", t->part);
-    /* Do not replace a file that was created during the download. */
-    if (renameat2(AT_FDCWD, t->part, AT_FDCWD, t->path, RENAME_NOREPLACE) == 0)
-        return 0;
-    /* The file system does not support RENAME_NOREPLACE. */
-    if (errno == EINVAL && rename(t->part, t->path) == 0)
+    if (rename_if_absent(t->part, t->path) == 0)
         return 0;
     return dc_fail(err, DC_DEVICE, errno, "rename %s to %s", t->part, t->path);
 }

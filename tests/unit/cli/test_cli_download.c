@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* test_cli_download.c - where a disk is downloaded from, and the file that it becomes. */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -122,10 +123,57 @@ static void target(void **state)
     fixture_remove(dir);
 }
 
+static bool lacks_noreplace, lacks_links;
+
+__typeof__(renameat2) __real_renameat2, __wrap_renameat2;
+int __wrap_renameat2(int from_dir, const char *from, int to_dir, const char *to, unsigned flags)
+{
+    errno = EINVAL;
+    return lacks_noreplace ? -1 : __real_renameat2(from_dir, from, to_dir, to, flags);
+}
+
+__typeof__(link) __real_link, __wrap_link;
+int __wrap_link(const char *from, const char *to)
+{
+    errno = EPERM;
+    return lacks_links ? -1 : __real_link(from, to);
+}
+
+static void keeps_file_created_meanwhile(void **state)
+{
+    (void)state;
+    for (int missing = 0; missing <= 2; missing++) {
+        char dir[FIXTURE_DIR], path[96];
+        struct cli_target t;
+        struct dc_err err = {0};
+        struct stat st;
+
+        lacks_noreplace = missing >= 1;
+        lacks_links = missing >= 2;
+        fixture_dir(dir);
+        (void)snprintf(path, sizeof path, "%s/disk", dir);
+        assert_int_equal(cli_target_open(path, &t, &err), 0);
+        assert_int_equal(cli_target_write(&t, "abc", 3, &err), 0);
+        assert_int_equal(mknod(path, S_IFREG | 0600, 0), 0);
+        assert_int_equal(cli_target_finish(&t, &err), -1);
+        assert_true(stat(path, &st) == 0 && st.st_size == 0);
+
+        dc_err_clear(&err);
+        assert_int_equal(unlink(path), 0);
+        assert_int_equal(cli_target_finish(&t, &err), 0);
+        assert_true(stat(path, &st) == 0 && st.st_size == 3);
+        assert_int_equal(access(t.part, F_OK), -1);
+        cli_target_close(&t);
+        fixture_remove(dir);
+    }
+    lacks_noreplace = lacks_links = false;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(urls), cmocka_unit_test(formats),
-                                       cmocka_unit_test(target)};
+                                       cmocka_unit_test(target),
+                                       cmocka_unit_test(keeps_file_created_meanwhile)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_test(unit cli_claims LINK decant_cli)
 decant_test(unit cli_download LINK decant_cli SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c)
+target_link_options(test_cli_download PRIVATE -Wl,--wrap=renameat2,--wrap=link)
 decant_test(unit cli_drivers LINK decant_cli)
 decant_test(unit cli_finding LINK decant_cli)
 decant_test(unit cli_images LINK decant_cli)
