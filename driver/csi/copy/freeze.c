@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -115,28 +116,46 @@ static int clear_mark(const struct dc_freeze *s, struct dc_err *err)
     return 0;
 }
 
+static int is_marked(const struct dc_store *store, const char *id, bool *ret,
+                     struct dc_err *err)
+{
+    dc_autoclose int dir = -1;
+    struct stat st;
+
+    if (dc_object_dir_find(dc_store_volumes(store), id, &dir, err) != 0)
+        return -1;
+    *ret = fstatat(dir, MARK, &st, AT_SYMLINK_NOFOLLOW) == 0;
+    return 0;
+}
+
+static int fail_freeze(const struct dc_freeze *s, int sys, struct dc_err *err)
+{
+    return dc_fail(err, sys == EBUSY ? DC_BUSY : DC_DEVICE, sys,
+                   "freeze the file system of volume %s%s", s->id,
+                   sys == EBUSY ? ": it is frozen already, repeat when it is thawed" : "");
+}
+
 int dc_freeze_begin(struct dc_freeze *s, struct dc_err *err)
 {
     struct dc_err ignored = {0};
+    bool was_marked;
 
-    if (s->mount >= 0) {
-        if (set_mark(s, err) != 0)
-            return -1;
-        if (ioctl(s->mount, FIFREEZE, 0) != 0) {
-            int sys = errno;
+    if (s->mount < 0)
+        return flush_volume(s, err);
+    /* Copies share the volume lock, so this lock guards the marker until dc_freeze_done(). */
+    if (flock(s->image, LOCK_EX | LOCK_NB) != 0)
+        return fail_freeze(s, errno == EWOULDBLOCK ? EBUSY : errno, err);
+    if (is_marked(s->store, s->id, &was_marked, err) != 0 || set_mark(s, err) != 0)
+        return -1;
+    if (ioctl(s->mount, FIFREEZE, 0) != 0) {
+        int sys = errno;
 
-            /*
-             * A leftover marker only causes an unnecessary thaw. Note that this also removes
-             * the marker of a concurrent copy that has frozen the volume.
-             */
+        /* Keep the marker of an earlier copy that failed to thaw the file system. */
+        if (!was_marked)
             (void)clear_mark(s, &ignored);
-            return dc_fail(err, sys == EBUSY ? DC_BUSY : DC_DEVICE, sys,
-                           "freeze the file system of volume %s%s", s->id,
-                           sys == EBUSY ? ": it is frozen already, repeat when it is thawed"
-                                        : "");
-        }
-        s->frozen = true;
+        return fail_freeze(s, sys, err);
     }
+    s->frozen = true;
     return flush_volume(s, err);
 }
 
@@ -167,18 +186,6 @@ void dc_freeze_done(struct dc_freeze *s)
 }
 
 /* --- After a crash --- */
-
-static int is_marked(const struct dc_store *store, const char *id, bool *ret,
-                     struct dc_err *err)
-{
-    dc_autoclose int dir = -1;
-    struct stat st;
-
-    if (dc_object_dir_find(dc_store_volumes(store), id, &dir, err) != 0)
-        return -1;
-    *ret = fstatat(dir, MARK, &st, AT_SYMLINK_NOFOLLOW) == 0;
-    return 0;
-}
 
 static int recover_frozen(const struct dc_store *store, const char *id, struct dc_err *err)
 {
