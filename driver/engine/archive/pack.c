@@ -225,8 +225,10 @@ static int entry_write(struct dc_pack *p, int dir, const char *name, struct stat
     pack_stat(p->entry, st);
     if (pack_attributes(p->entry, dir, name, &p->left, err) != 0)
         return -1;
-    if (link_write(p, st, &linked, err) != 0 || linked)
-        return linked ? 0 : -1;
+    if (link_write(p, st, &linked, err) != 0)
+        return -1;
+    if (linked)
+        return 0;
     if (S_ISREG(st->st_mode))
         return file_write(p, fd, st, err);
     if (S_ISDIR(st->st_mode))

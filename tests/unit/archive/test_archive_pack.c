@@ -19,6 +19,7 @@
 
 #include <cmocka.h>
 
+#include "archive/pack.h"
 #include "archive/tar_file.h"
 #include "archive_fixture.h"
 #include "base/num.h"
@@ -409,13 +410,38 @@ static void too_deep(void **state)
     fixture_remove(dir);
 }
 
+static bool refuse_bytes(void *arg, const void *data, size_t len)
+{
+    (void)arg, (void)data, (void)len;
+    return false;
+}
+
+/* The headers of the links fill the writer's first block, so one of them gets the error. */
+static void stopped_at_hard_link(void **state)
+{
+    const struct dc_pack_out out = {.put = refuse_bytes};
+    char dir[FIXTURE_DIR], name[16], left_out[DC_LEFT_OUT_SIZE];
+    struct dc_err err = {0};
+
+    (void)state;
+    fixture_dir(dir);
+    put(dir, "file", "", 0, 0);
+    for (int i = 0; i < 200; i++) {
+        (void)snprintf(name, sizeof name, "%d", i);
+        assert_int_equal(link(at(dir, "file"), at(dir, name)), 0);
+    }
+    assert_int_equal(dc_pack_write(dir, &out, left_out, &err), -1);
+    assert_int_equal(err.kind, DC_CANCELLED);
+    fixture_remove(dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(whole_tree),       cmocka_unit_test(tar_file_changed),
         cmocka_unit_test(heavy_attributes), cmocka_unit_test(access_lists),
         cmocka_unit_test(changed),          cmocka_unit_test(many_pieces),
-        cmocka_unit_test(too_deep),
+        cmocka_unit_test(too_deep),         cmocka_unit_test(stopped_at_hard_link),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
