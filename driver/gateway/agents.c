@@ -30,7 +30,7 @@ struct dc_gw_agent {
     char target[TARGET_SIZE];
     struct dc_rpc_client *rpc;
     unsigned refs;
-    bool named; /* Looked up since the last forget_names(). Such entries are never evicted. */
+    bool named; /* A node agent from the latest DNS lookup. Such entries are never evicted. */
     char host[HOST_SIZE]; /* A worker pod's certificate name, or "" for a node agent. */
     uint64_t until_ns;    /* Not evicted before this time. */
     struct dc_gw_agent *next;
@@ -109,9 +109,9 @@ void dc_gw_agent_unref(struct dc_gw_agents *all, struct dc_gw_agent *agent)
 
 /* --- Resolving agents' names --- */
 
-static void name_it(struct dc_gw_agent *a)
+static void name_it(struct dc_gw_agent *a, bool named)
 {
-    a->named = true;
+    a->named = a->named || named;
     a->until_ns = dc_clock_ns() + KEEP_NS;
 }
 
@@ -119,7 +119,7 @@ static void name_it(struct dc_gw_agent *a)
  * Adds or refreshes a connection. `host` is empty for a node agent. The caller holds
  * `all->lock`.
  */
-static int add_agent(struct dc_gw_agents *all, const char *target, const char *host,
+static int add_agent(struct dc_gw_agents *all, const char *target, const char *host, bool named,
                      struct dc_err *err)
 {
     const struct dc_rpc_tls tls = {.dir = all->tls_dir,
@@ -128,7 +128,7 @@ static int add_agent(struct dc_gw_agents *all, const char *target, const char *h
 
     for (a = all->first; a; a = a->next)
         if (strcmp(a->target, target) == 0 && strcmp(a->host, host) == 0) {
-            name_it(a);
+            name_it(a, named);
             return 0;
         }
     if (all->n == AGENTS_MAX)
@@ -144,7 +144,7 @@ static int add_agent(struct dc_gw_agents *all, const char *target, const char *h
         return -1;
     }
     (void)snprintf(a->host, sizeof a->host, "%s", host);
-    name_it(a);
+    name_it(a, named);
     a->next = all->first;
     all->first = a;
     all->n++;
@@ -185,7 +185,7 @@ static int know_address(struct dc_gw_agents *all, const struct addrinfo *ai, con
         return 0;
     (void)snprintf(target, sizeof target, "%s%s%s:%s", v6 ? "[" : "", host, v6 ? "]" : "",
                    port);
-    return add_agent(all, target, worker, err);
+    return add_agent(all, target, worker, !worker[0], err);
 }
 
 static int know_addresses(struct dc_gw_agents *all, const struct dc_gw_addresses *p,
@@ -280,7 +280,7 @@ static int resolve_one_agent(struct dc_gw_agents *all, const struct dc_gw_locati
         dc_gw_resolve("--workers", host, all->workers, &worker, err) != 0)
         return -1;
     pthread_mutex_lock(&all->lock);
-    int rc = location->agent[0] ? add_agent(all, location->agent, "", err)
+    int rc = location->agent[0] ? add_agent(all, location->agent, "", false, err)
                                 : know_addresses(all, &worker, host, err);
     pthread_mutex_unlock(&all->lock);
     return rc;
@@ -292,15 +292,12 @@ int dc_gw_agents_at(struct dc_gw_agents *all, const char *target, const char *wo
     struct dc_gw_agent *a = NULL;
 
     pthread_mutex_lock(&all->lock);
-    int rc = add_agent(all, target, worker, err);
+    int rc = add_agent(all, target, worker, false, err);
     for (a = rc == 0 ? all->first : NULL;
          a && !(strcmp(a->host, worker) == 0 && strcmp(a->target, target) == 0);)
         a = a->next;
-    if (a) {
+    if (a)
         a->refs++;
-        /* Let connections to short-lived worker pods expire. */
-        a->named = a->named && !worker[0];
-    }
     struct dc_gw_agent *gone = remove_unused(all);
     pthread_mutex_unlock(&all->lock);
     agents_free(gone);

@@ -29,3 +29,7 @@ decant_test(unit gateway_listener LINK decant_gateway PkgConfig::OPENSSL
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/rpc_certs.c)
 target_link_options(test_gateway_listener PRIVATE -Wl,--wrap=socket)
 set_target_properties(test_gateway_listener PROPERTIES BUILD_RPATH "$ORIGIN/../lib/decant")
+decant_test(unit gateway_agents LINK decant_gateway)
+foreach(call dc_clock_ns getaddrinfo dc_rpc_client_new dc_rpc_client_free dc_rpc_async_start)
+    target_link_options(test_gateway_agents PRIVATE -Wl,--wrap=${call})
+endforeach()

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/gateway/test_gateway_agents.c - unused connections to agents expire. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/time/clock.h"
+#include "gateway/agents.h"
+#include "gateway/resolve.h"
+
+static uint64_t now_ns;
+static unsigned connections, queries;
+
+__typeof__(dc_clock_ns) __wrap_dc_clock_ns;
+uint64_t __wrap_dc_clock_ns(void)
+{
+    return now_ns;
+}
+
+__typeof__(getaddrinfo) __real_getaddrinfo, __wrap_getaddrinfo;
+int __wrap_getaddrinfo(const char *host, const char *port, const struct addrinfo *hints,
+                       struct addrinfo **ret)
+{
+    (void)host;
+    return __real_getaddrinfo("127.0.0.1", port, hints, ret);
+}
+
+__typeof__(dc_rpc_client_new) __wrap_dc_rpc_client_new;
+int __wrap_dc_rpc_client_new(const char *target, const struct dc_rpc_tls *tls,
+                             struct dc_rpc_client **ret, struct dc_err *err)
+{
+    (void)target, (void)tls, (void)err;
+    *ret = NULL;
+    connections++;
+    return 0;
+}
+
+__typeof__(dc_rpc_client_free) __wrap_dc_rpc_client_free;
+void __wrap_dc_rpc_client_free(struct dc_rpc_client *client)
+{
+    (void)client;
+    connections--;
+}
+
+__typeof__(dc_rpc_async_start) __wrap_dc_rpc_async_start;
+int __wrap_dc_rpc_async_start(struct dc_rpc_client *client,
+                              const ProtobufCServiceDescriptor *service, const char *method,
+                              const ProtobufCMessage *req, uint32_t timeout_ms,
+                              const struct dc_rpc_events *events, struct dc_rpc_async **ret,
+                              struct dc_err *err)
+{
+    (void)client, (void)service, (void)method, (void)req;
+    (void)timeout_ms, (void)events, (void)ret;
+    queries++;
+    return dc_fail(err, DC_NOT_FOUND, 0, "no such upload");
+}
+
+/* Returns the number of agents that were queried. */
+static unsigned find_upload(struct dc_gw_agents *all, const struct dc_gw_location *location,
+                            const char *upload)
+{
+    Decant__V1alpha1__UploadState *state = NULL;
+    struct dc_gw_agent *agent = NULL;
+    struct dc_err err = {0};
+
+    queries = 0;
+    assert_int_equal(dc_gw_agents_find(all, location, upload, "", &agent, &state, &err), -1);
+    assert_int_equal(err.kind, DC_NOT_FOUND);
+    return queries;
+}
+
+static void unused_connections_expire(void **state)
+{
+    static const struct dc_opt_list names = {.item = {"agents.example:1"}, .n = 1};
+    static const struct dc_gw_location worker, node = {.agent = "127.0.0.1:3"};
+    struct dc_gw_agents *all;
+    struct dc_gw_agent *held;
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_gw_agents_new(&names, "workers.example:2", "", &all, &err), 0);
+    assert_int_equal(find_upload(all, NULL, "ns/a"), 2);
+    assert_int_equal(find_upload(all, &worker, "ns/b"), 1);
+    assert_int_equal(find_upload(all, &node, "ns/c"), 1);
+    assert_int_equal(dc_gw_agents_at(all, "127.0.0.1:4", "", &held, &err), 0);
+    assert_int_equal(connections, 5);
+
+    /* The node agent from DNS, the held connection and the new worker pod remain. */
+    now_ns += 61 * DC_NS_PER_S;
+    assert_int_equal(find_upload(all, &worker, "ns/d"), 1);
+    assert_int_equal(connections, 3);
+    dc_gw_agent_unref(all, held);
+    assert_int_equal(find_upload(all, &worker, "ns/d"), 1);
+    assert_int_equal(connections, 2);
+    dc_gw_agents_free(all);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(unused_connections_expire),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
