@@ -339,7 +339,8 @@ int dc_node_metrics_write(struct dc_node_metrics *m, struct dc_table *t, struct 
     for (const struct dc_job *job = t->jobs; job; job = job->next) {
         n[phase_of(job)]++;
         pulling += phase_of(job) == P_WRITING && job->kind == DC_JOB_FILL && !job->upload;
-        connections += phase_of(job) == P_WRITING ? job->status.progress.connections : 0;
+        if (phase_of(job) == P_WRITING && job->kind != DC_JOB_EXPORT)
+            connections += job->status.progress.connections;
     }
     const uint64_t max = t->running_max, held = t->memory.held, budget = t->memory.bytes;
     dc_monitor_unlock(&t->monitor);

@@ -221,12 +221,30 @@ static int print_page(void)
     return rc == 0 ? 0 : 1;
 }
 
+/* An export's digest shares its memory with a fill's connection count. */
+static void exports_have_no_connections(void **state)
+{
+    struct counted c = begin();
+    struct dc_job export = {.kind = DC_JOB_EXPORT};
+    struct dc_job fill = {.kind = DC_JOB_FILL, .next = &export};
+
+    (void)state;
+    fill.status.phase = export.status.phase = DECANT__V1ALPHA1__FILL_PHASE__WRITING;
+    fill.status.progress.connections = 3;
+    (void)snprintf(export.status.export.digest, DC_DIGEST_TEXT, "sha256:%064d", 0);
+    c.t->jobs = &fill;
+    expect(&c, "decant_node_connections 3");
+    c.t->jobs = NULL;
+    end(&c);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(progress), cmocka_unit_test(engines), cmocka_unit_test(shared),
-        cmocka_unit_test(ends),     cmocka_unit_test(calls),   cmocka_unit_test(no_memory),
-        cmocka_unit_test(nobody),
+        cmocka_unit_test(progress), cmocka_unit_test(engines),
+        cmocka_unit_test(shared),   cmocka_unit_test(ends),
+        cmocka_unit_test(calls),    cmocka_unit_test(no_memory),
+        cmocka_unit_test(nobody),   cmocka_unit_test(exports_have_no_connections),
     };
 
     if (argc > 1 && strcmp(argv[1], "--page") == 0)
