@@ -323,6 +323,7 @@ bool s3_explain_refusal(struct dc_call *http, struct dc_err *err)
         explain_status(s, err);
         dc_refusal_explain(&s->refusal, name, dc_bucket_has_login(bucket), err);
     }
+    (void)dc_err_set_http_status(err, http->status);
     dc_explain_pasted_key(bucket->login->user, bucket->login->password, err);
     if (http->status == S3_NOT_IMPLEMENTED)
         err->sys = DC_HTTP_LASTING;
