@@ -33,17 +33,18 @@ static void stop_asked(struct dc_loop_work *w)
     s->asked(s->arg);
 }
 
-/*
- * Waits for a signal and returns it. With `graced`, returns -1 when the grace period expires.
- */
-static int stop_wait(const struct copy_stop *s, bool graced)
+/* Waits for a signal and returns it. Returns -1 at `until_ns`, unless that is 0. */
+static int stop_wait(const struct copy_stop *s, uint64_t until_ns)
 {
-    const struct timespec grace = {.tv_nsec = COPY_GRACE_MS * (long)DC_NS_PER_MS};
     siginfo_t info;
 
     for (;;) {
-        int got =
-            graced ? sigtimedwait(&s->signals, &info, &grace) : sigwaitinfo(&s->signals, &info);
+        const uint64_t now_ns = dc_clock_ns();
+        const uint64_t left_ns = until_ns - DC_MIN(until_ns, now_ns);
+        const struct timespec left = {.tv_sec = (time_t)(left_ns / DC_NS_PER_S),
+                                      .tv_nsec = (long)(left_ns % DC_NS_PER_S)};
+        int got = until_ns ? sigtimedwait(&s->signals, &info, &left)
+                           : sigwaitinfo(&s->signals, &info);
 
         if (got == END_SIGNAL && info.si_pid != getpid())
             continue; /* Another process sent this signal. */
@@ -56,16 +57,17 @@ static void *stop_run(void *arg)
 {
     struct copy_stop *s = arg;
 
-    if (stop_wait(s, false) == END_SIGNAL)
+    if (stop_wait(s, 0) == END_SIGNAL)
         return NULL;
     dc_loop_post(s->loop, &s->work);
+    const uint64_t until_ns = dc_clock_ns() + COPY_GRACE_MS * DC_NS_PER_MS;
     for (;;) {
-        int got = stop_wait(s, true);
+        int got = stop_wait(s, until_ns);
 
         if (got == END_SIGNAL)
             return NULL;
         if (got < 0)
-            break; /* The grace period has expired. A further signal would have restarted it. */
+            break; /* The grace period has expired. */
     }
     ssize_t ignored = write(STDERR_FILENO, s->last_words, strlen(s->last_words));
     (void)ignored;

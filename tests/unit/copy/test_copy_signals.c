@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/copy/test_copy_signals.c - a hung process exits after Ctrl-C. */
+#include <poll.h>
+#include <setjmp.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "base/time/clock.h"
+#include "copy/exit_codes.h"
+#include "copy/signals.h"
+
+static void hang_until_stopped(void)
+{
+    struct dc_loop *loop;
+    struct copy_stop *stop;
+    struct dc_err err = {0};
+
+    /* The loop never runs, so it needs no callback. */
+    if (dc_loop_new(&loop, &err) != 0 ||
+        copy_stop_start(loop, NULL, NULL, "", &stop, &err) != 0)
+        _exit(1);
+    for (;;)
+        (void)pause();
+}
+
+static void more_signals_do_not_delay_exit(void **state)
+{
+    const uint64_t until_ns = dc_clock_ns() + 20 * DC_NS_PER_S;
+    int status = 0;
+
+    (void)state;
+    copy_stop_block();
+    const pid_t child = fork();
+    assert_true(child >= 0);
+    if (child == 0)
+        hang_until_stopped();
+    while (waitpid(child, &status, WNOHANG) == 0) {
+        (void)kill(child, dc_clock_ns() < until_ns ? SIGINT : SIGKILL);
+        (void)kill(child, SIGUSR1);
+        (void)poll(NULL, 0, 10);
+    }
+    assert_true(WIFEXITED(status));
+    assert_int_equal(WEXITSTATUS(status), COPY_EXIT_INTERRUPTED);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(more_signals_do_not_delay_exit),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
