@@ -391,6 +391,8 @@ static bool check_pod(const struct cli_observation *s, const char *driver,
     const char *ns = dc_json_text_or_empty(daemonset, "metadata.namespace");
     char why[512];
 
+    if (!pod && s->list[CLI_PLUGIN_PODS].answer != DC_KUBE_DONE)
+        return true; /* The list of pods is incomplete, which cli_check_plugins() reports. */
     if (pod ? dc_json_has_condition(pod, "Ready") : !is_registered(s, driver, node))
         return true;
     dc_autofree char *advice =
@@ -510,7 +512,9 @@ void cli_check_plugins(const struct cli_observation *s, struct cli_findings *f)
                 good += check_driver(s, name, f);
             }
     }
-    if (n > 0 && good == n)
+    if (n > 0 &&
+        cli_usable(&s->list[CLI_PLUGIN_PODS], "plugins", "pods of node plugins", "", f) &&
+        good == n)
         cli_add_finding(f, CLI_OK, "plugins", NULL,
                         "the node plugins of %zu CSI driver%s are running", n,
                         n == 1 ? "" : "s");

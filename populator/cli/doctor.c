@@ -93,24 +93,30 @@ static char *selector_of(const json_t *daemonset)
 /* List the pods of CSI node plugins by selector, since listing all pods could be expensive. */
 static void ask_plugin_pods(struct cli_session *session, struct cli_observation *s)
 {
-    json_t *all = json_array();
+    struct cli_question *all = &s->list[CLI_PLUGIN_PODS];
     const json_t *daemonset;
     size_t i;
 
+    *all = (struct cli_question){.answer = DC_KUBE_DONE, .body = json_array()};
     json_array_foreach (s->list[CLI_DAEMONSETS].body, i, daemonset) {
-        dc_autofree char *selector = cli_is_plugin(daemonset) ? selector_of(daemonset) : NULL;
+        if (!cli_is_plugin(daemonset))
+            continue;
+        dc_autofree char *selector = selector_of(daemonset);
         const struct dc_kube_request list = {
             .ref = {.kind = DC_KUBE_POD,
                     .ns = dc_json_text_or_empty(daemonset, "metadata.namespace")},
             .label_selector = selector};
         dc_autojson json_t *pods = NULL;
-        /* Pods that cannot be listed are left out of the result. */
-        struct dc_err ignored = {0};
+        struct dc_err err = {0};
+        const enum dc_kube_answer answer = cli_list(session, &list, &pods, &err);
 
-        if (selector && cli_list(session, &list, &pods, &ignored) == DC_KUBE_DONE)
-            (void)json_array_extend(all, pods);
+        if (answer == DC_KUBE_DONE) {
+            (void)json_array_extend(all->body, pods);
+        } else {
+            all->answer = answer;
+            all->err = err;
+        }
     }
-    s->list[CLI_PLUGIN_PODS] = (struct cli_question){.answer = DC_KUBE_DONE, .body = all};
 }
 
 /* Timeout for querying an agent. Not every API server can reach pods. */

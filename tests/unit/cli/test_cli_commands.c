@@ -13,6 +13,7 @@
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/text/text.h"
+#include "cli/check.h"
 #include "cli/commands.h"
 #include "cli/upload.h"
 #include "copy/signals.h"
@@ -162,10 +163,87 @@ static void upload_never_mixes_files(void **state)
     fixture_remove(dir);
 }
 
+/* --- decant doctor --- */
+
+static bool pods_denied, has_match_labels;
+static struct cli_findings plugin_findings;
+
+/* A healthy CSI driver on one node. Returns NULL for a kind that the user may not list. */
+static json_t *make_object(enum dc_kube_kind kind)
+{
+    switch ((int)kind) {
+    case DC_KUBE_STORAGECLASS:
+    case DC_KUBE_CSIDRIVER:
+        return json_pack("{s{ss} ss}", "metadata", "name", "a.example", "provisioner",
+                         "a.example");
+    case DC_KUBE_NODE:
+    case DC_KUBE_CSINODE:
+        return json_pack("{s{ss} s{s[{ss}]} s{s[{ss ss}]}}", "metadata", "name", "n", "spec",
+                         "drivers", "name", "a.example", "status", "conditions", "type",
+                         "Ready", "status", "True");
+    case DC_KUBE_DAEMONSET:
+        return json_pack("{s{ss ss ss} s{s{s{ss*}} s{s{s[{s[s]}]}}}}", "metadata", "namespace",
+                         "storage", "name", "a", "uid", "d", "spec", "selector", "matchLabels",
+                         "app", has_match_labels ? "a" : NULL, "template", "spec", "containers",
+                         "args", "--kubelet-registration-path=/plugins/a.example/csi.sock");
+    case DC_KUBE_POD:
+        if (pods_denied)
+            return NULL;
+        return json_pack("{s{s[{ss}]} s{ss} s{s[{ss ss}]}}", "metadata", "ownerReferences",
+                         "uid", "d", "spec", "nodeName", "n", "status", "conditions", "type",
+                         "Ready", "status", "True");
+    default:
+        return NULL;
+    }
+}
+
+__typeof__(cli_list) __real_cli_list, __wrap_cli_list;
+enum dc_kube_answer __wrap_cli_list(struct cli_session *s, const struct dc_kube_request *list,
+                                    json_t **ret, struct dc_err *err)
+{
+    json_t *object = make_object(list->ref.kind);
+
+    if (!object)
+        return __real_cli_list(s, list, ret, err);
+    *ret = json_pack("[o]", object);
+    return DC_KUBE_DONE;
+}
+
+__typeof__(cli_check_plugins) __real_cli_check_plugins, __wrap_cli_check_plugins;
+void __wrap_cli_check_plugins(const struct cli_observation *s, struct cli_findings *f)
+{
+    (void)f;
+    memset(&plugin_findings, 0, sizeof plugin_findings);
+    __real_cli_check_plugins(s, &plugin_findings);
+}
+
+static void doctor_does_not_blame_unlisted_pods(void **state)
+{
+    static const struct t_reply denied = {.status = 403, BODY("{\"kind\":\"Status\"}")};
+    char dir[FIXTURE_DIR];
+
+    (void)state;
+    fixture_dir(dir);
+    for (int i = 0; i < 3; i++) {
+        struct t_server *api = t_server_start(&denied, 1);
+        dc_autofree char *config = write_kubeconfig(dir, api);
+
+        pods_denied = i == 1;
+        has_match_labels = i != 2;
+        (void)cli_doctor(&(struct cli_settings){.kubeconfig = config, .ns = "decant-system"});
+        assert_int_equal(plugin_findings.n, 1);
+        assert_int_equal(plugin_findings.item[0].level, pods_denied ? CLI_SKIPPED : CLI_OK);
+        cli_findings_done(&plugin_findings);
+        t_server_stop(api);
+    }
+    fixture_remove(dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(upload_never_mixes_files),
+        cmocka_unit_test(doctor_does_not_blame_unlisted_pods),
     };
 
     copy_stop_block();
