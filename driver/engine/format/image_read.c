@@ -67,7 +67,6 @@ struct image_read {
     bool ended;    /* Upstream has returned DC_PULL_END. */
 
     struct image_task *filling; /* The task whose input is being read. */
-    struct image_piece batch;   /* Unused. */
     size_t filled;              /* Input bytes of `filling` read or requested so far. */
     /* The last compressed sector read, which the next batch may share. */
     uint8_t tail[IMAGE_SHARED_BYTES];
