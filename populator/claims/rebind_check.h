@@ -10,7 +10,9 @@ struct dc_rebind_check {
         DC_EXPECT_FREE,
         /* A GET finds no object. */
         DC_EXPECT_GONE,
-        /* A LIST by name returns the observed object with the same spec, or both are missing. */
+        /*
+         * A LIST by name returns the observed object with the same spec, or both are missing.
+         */
         DC_EXPECT_UNCHANGED,
     } expects;
     struct dc_kube_ref ref;

@@ -199,7 +199,9 @@ static void forget_claim(const struct dc_action_run *run)
     dc_upload_end(run->claims, run->entry, !gone, run->view->now_ms);
 }
 
-/* Returns the API server's error if it rejects this action on a PVC in the volumes namespace. */
+/*
+ * Returns the API server's error if it rejects this action on a PVC in the volumes namespace.
+ */
 static const char *find_storage_rejection(const struct dc_last_action *last,
                                           enum dc_action_kind kind)
 {

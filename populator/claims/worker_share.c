@@ -318,8 +318,8 @@ static void observe_other_users(const struct dc_claims *c, struct sharer *x,
 }
 
 /*
- * A shared pod has stalled if it has crashed, has not started, or has stored nothing for this PVC.
- * Giving each PVC its own pod then isolates the volume, image or source that is at fault.
+ * A shared pod has stalled if it has crashed, has not started, or has stored nothing for this
+ * PVC. Giving each PVC its own pod then isolates the volume, image or source that is at fault.
  */
 static void observe_stall(const struct dc_claims *c, struct sharer *x, struct dc_observation *s)
 {

@@ -23,7 +23,7 @@ bool dc_is_writer_lost(const struct dc_observed *o, const struct dc_fencing_fact
 bool dc_can_fence_writer(const struct dc_observed *o, const struct dc_fencing_facts *f);
 
 /*
- * Whether the fill has failed, and no try has stored any data. `earlier_tries_were_empty` must come
- * from the temporary PVC, because a try that fails early does not report older data.
+ * Whether the fill has failed, and no try has stored any data. `earlier_tries_were_empty` must
+ * come from the temporary PVC, because a try that fails early does not report older data.
  */
 bool dc_is_nothing_stored(const struct dc_obs_fill *fill, bool earlier_tries_were_empty);

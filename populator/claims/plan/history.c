@@ -78,7 +78,9 @@ enum dc_history dc_judge_spare_history(struct dc_history_verdict agents, bool et
         return agents.history;
     if (etcd_was_restored)
         return DC_HISTORY_GIVEN_TO_OTHER;
-    /* One agent may have the only record, and PVCs can do without spares, so all must answer. */
+    /*
+     * One agent may have the only record, and PVCs can do without spares, so all must answer.
+     */
     return agents.all_have_answered ? DC_HISTORY_UNUSED : DC_HISTORY_UNKNOWN;
 }
 

@@ -170,7 +170,9 @@ struct dc_obs_worker {
 struct dc_obs_sharing {
     /* How long to wait for more PVCs before the pod is created. */
     uint64_t gather_ms;
-    /* How long to keep the pod for the PVCs that are still being populated, and their number. */
+    /*
+     * How long to keep the pod for the PVCs that are still being populated, and their number.
+     */
     uint64_t keep_ms;
     unsigned busy_claims;
     /* The shared pod makes no progress for this PVC, and is deleted in `split_ms`. */

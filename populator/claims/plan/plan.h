@@ -15,56 +15,50 @@
 #include "plan/observed.h"
 
 /* The actions. Every write has preconditions on the UID, resourceVersion or claimRef. */
-#define DC_ACTIONS(X)                                                                         \
-    X(REST, "nothing, until something changes or wait_ms has passed")                         \
-    X(FORGET, "nothing, ever: drop what is kept in memory about the claim")                   \
-    X(ADD_FINALIZER, "our finalizer on the claim")                                            \
-    X(READ_SECRETS, "read what the source names from the claim's namespace")                  \
-    X(PROBE, "look at the source's head from node")                                           \
-    X(SHARE_SNAPSHOT, "make the snapshot in the hidden namespace, or what of it is missing")  \
-    X(CREATE_COPY_SOURCE,                                                                     \
-      "a volume from that snapshot, to be copied; for node when not empty")                   \
-    X(CREATE_SECOND_VOLUME, "the source's volume under a second name, to be copied by a pod") \
-    X(CLONE_DEVICE,                                                                           \
-      "have the driver clone that second volume, or name the volume that it has made")        \
-    X(CREATE_HIDDEN_CLAIM, "make the hidden claim, whole; for node when that is not empty")   \
-    X(ASK_VOLUME,                                                                             \
-      "have a volume made for the hidden claim, which has waited for somebody who sends")     \
-    X(CREATE_PROXY, "create the proxy PVC for which the volume is provisioned")               \
-    X(REUSE_VOLUME, "bind the static volume of an earlier attempt to the temporary PVC")      \
-    X(BIND_HIDDEN, "name the volume that was made for a hidden claim in that claim")          \
-    X(EXPAND_VOLUME, "raise the request of the hidden claim to that of the claim")            \
-    X(RETURN_VOLUME, "take a volume that was not made for it from a hidden claim")            \
-    X(FREE_VOLUME, "take the reservation off a volume that was given back")                   \
-    X(STRIP_NODE, "take the selected node off the claim: the provisioner wants another one")  \
-    X(RECORD_FILL,                                                                            \
-      "write node and generation on the hidden claim, before any fill with them begins")      \
-    X(ATTACH, "our VolumeAttachment of the volume to node")                                   \
-    X(CREATE_WORKER,                                                                          \
-      "the pod that fills the volume, with its certificate; or both, if it takes two")        \
-    X(RECORD_WRITER, "record the node of the worker pod, before that pod may write")          \
-    X(START_FILL, "tell the agent on node to fill, or find that it does; then watch it")      \
-    X(RECORD_CHECKPOINT, "on the hidden claim, from where another pod can go on")             \
-    X(RECORD_DONE, "the completion marker on the hidden claim")                               \
-    X(RECORD_FAILED, "reason and message on the hidden claim: ended for good")                \
-    X(REBIND, "give the volume to the claim")                                                 \
-    X(END_EXPORT, "have the agent on node let go of what the fill takes from there")          \
-    X(CANCEL_FILL, "have the agent on node stop and let go of the volume")                    \
-    X(DELETE_WORKER, "delete the pod that fills the volume, and one that exports for it")     \
-    X(DETACH, "delete our VolumeAttachment of the volume")                                    \
-    X(HAND_OVER_ATTACHMENT, "remove our VolumeAttachment, and leave the volume attached")     \
-    X(SET_ACCESS_MODE, "give the populated volume the PVC's access mode")                     \
-    X(RECORD_ACCESS_MODE, "note on the temporary PVC that the driver accepts that mode")      \
-    X(RECLAIM_DELETE, "the volume's reclaim policy to Delete: it dies with the hidden claim") \
-    X(RECLAIM_RETAIN, "keep the volume, and record why")                                      \
-    X(DELETE_HIDDEN_CLAIM, "delete the hidden claim")                                         \
-    X(RELEASE_HIDDEN_CLAIM, "our finalizer off the hidden claim")                             \
-    X(DELETE_COPY_SOURCE,                                                                     \
-      "delete the hidden claim from which was copied, and a second volume")                   \
-    X(DELETE_SNAPSHOT, "delete the snapshot in the hidden namespace")                         \
-    X(DROP_FINALIZER, "our finalizer off the claim")                                          \
-    X(ASK_CACHE, "create the claim of a cached volume; for node when that is not empty")      \
-    X(GIVE_UP_CACHE, "the report on that claim: nothing is made from it any more")
+#define DC_ACTIONS(X)                                                                      \
+    X(REST, "wait for a change, or until wait_ms has passed")                              \
+    X(FORGET, "drop the in-memory state of the PVC")                                       \
+    X(ADD_FINALIZER, "add Decant's finalizer to the PVC")                                  \
+    X(READ_SECRETS, "read the Secrets and ConfigMaps that the source references")          \
+    X(PROBE, "have the agent on `node` inspect the source")                                \
+    X(SHARE_SNAPSHOT, "make the source's snapshot available in the volumes namespace")     \
+    X(CREATE_COPY_SOURCE, "restore the snapshot to a scratch volume, for `node` if set")   \
+    X(CREATE_SECOND_VOLUME, "create a second PV for the source, for a worker pod to read") \
+    X(CLONE_DEVICE, "have the driver clone the second PV, or bind the finished clone")     \
+    X(CREATE_HIDDEN_CLAIM, "create the temporary PVC, for `node` if set")                  \
+    X(ASK_VOLUME, "start provisioning for a temporary PVC that waited for an upload")      \
+    X(CREATE_PROXY, "create the proxy PVC for which the volume is provisioned")            \
+    X(REUSE_VOLUME, "bind the static volume of an earlier attempt to the temporary PVC")   \
+    X(BIND_HIDDEN, "bind the temporary PVC to the PV that was provisioned for it")         \
+    X(EXPAND_VOLUME, "expand the temporary PVC to the size that the user requested")       \
+    X(RETURN_VOLUME, "unbind a PV that was not provisioned for the temporary PVC")         \
+    X(FREE_VOLUME, "make a PV that was bound by mistake Available again")                  \
+    X(STRIP_NODE, "remove the PVC's selected node, which the provisioner has rejected")    \
+    X(RECORD_FILL, "record node and generation on the temporary PVC before a fill starts") \
+    X(ATTACH, "create a VolumeAttachment for `node`")                                      \
+    X(CREATE_WORKER, "create the worker pod, or both pods of a copy, with a certificate")  \
+    X(RECORD_WRITER, "record the node of the worker pod, before that pod may write")       \
+    X(START_FILL, "start the fill on `node` unless it is running, and watch it")           \
+    X(RECORD_CHECKPOINT, "record on the temporary PVC where another pod can resume")       \
+    X(RECORD_DONE, "mark the temporary PVC as populated")                                  \
+    X(RECORD_FAILED, "record a permanent failure on the temporary PVC")                    \
+    X(REBIND, "bind the PV to the user's PVC")                                             \
+    X(END_EXPORT, "have the agent on `node` stop serving the clone's source")              \
+    X(CANCEL_FILL, "have the agent on `node` stop the fill and unmount the volume")        \
+    X(DELETE_WORKER, "delete the worker pod, and any pod that serves its source")          \
+    X(DETACH, "delete our VolumeAttachment of the volume")                                 \
+    X(HAND_OVER_ATTACHMENT, "remove our VolumeAttachment, and leave the volume attached")  \
+    X(SET_ACCESS_MODE, "give the populated volume the PVC's access mode")                  \
+    X(RECORD_ACCESS_MODE, "record on the temporary PVC that the driver accepts the mode")  \
+    X(RECLAIM_DELETE, "set the policy Delete, so the PV goes with the temporary PVC")      \
+    X(RECLAIM_RETAIN, "keep the volume, and record why")                                   \
+    X(DELETE_HIDDEN_CLAIM, "delete the temporary PVC")                                     \
+    X(RELEASE_HIDDEN_CLAIM, "remove Decant's finalizer from the temporary PVC")            \
+    X(DELETE_COPY_SOURCE, "delete the temporary source PVC, and any second PV")            \
+    X(DELETE_SNAPSHOT, "delete the snapshot in the volumes namespace")                     \
+    X(DROP_FINALIZER, "remove Decant's finalizer from the PVC")                            \
+    X(ASK_CACHE, "create the PVC for a cached volume, for `node` if set")                  \
+    X(GIVE_UP_CACHE, "mark the cache PVC as unusable, with the reason")
 
 enum dc_action_kind {
 #define X(name, text) DC_ACT_##name,
@@ -175,7 +169,10 @@ struct dc_action {
     "the source has no strong ETag, date or digest that tells its versions apart, or the " \
     "node agents are older than the controller"
 
-/* Chooses the next action from the observation alone. `*ret` borrows strings from `o`. Thread-safe. */
+/*
+ * Chooses the next action from the observation alone. `*ret` borrows strings from `o`.
+ * Thread-safe.
+ */
 void dc_plan_next(const struct dc_observed *o, struct dc_action *ret);
 
 /*
@@ -255,7 +252,9 @@ struct dc_plan_memory {
     struct dc_cache_trouble *cache_trouble;
     /* The bytes that the fill has downloaded or verified. */
     uint64_t transferred_bytes;
-    /* The last action that the API server rejected, and its error. The error is NULL if none. */
+    /*
+     * The last action that the API server rejected, and its error. The error is NULL if none.
+     */
     enum dc_action_kind rejected_action;
     const char *rejection;
 };

@@ -174,7 +174,7 @@ static void on_machine(void *arg, const struct dc_kube_reply *reply)
     struct run *run = arg;
     const bool before = run == &run->target->pre;
     /*
-     * Matching the text is the only option, because KubeVirt just forwards the guest's message.
+     * Not our text: KubeVirt only forwards the guest's message, so there is no code to check.
      */
     const bool by_guest = !before && strstr(reply->err.msg, THAWED_BY_GUEST);
 

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/* runtime/storage/volume_snapshots.c - matches snapshots and PVs by driver and volume handle. */
+/*
+ * runtime/storage/volume_snapshots.c - matches snapshots and PVs by driver and volume handle.
+ */
 #include "runtime/storage/volume_snapshots.h"
 
 #define SOURCE_HANDLE "spec.source.volumeHandle"
