@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(base CONVERSION
-    SOURCES advice.c err.c fair.c log.c num.c
+    SOURCES err.c error_advice.c fair_share.c log.c num.c
         crypto/checksum_list.c crypto/crc.c crypto/digest.c crypto/md5.c crypto/md5_lanes.c
         crypto/pem.c crypto/signed_token.c
-        program/complete.c program/help.c program/opts.c program/startup.c program/widen.c
-        system/broker.c system/child.c system/file_system.c system/files.c system/memory.c
-        system/own_program.c system/thread.c
-        text/base64.c text/buf.c text/json.c text/pasted_key.c text/plain_text.c text/text.c text/text_list.c
+        program/complete.c program/help.c program/opts.c program/startup.c
+        program/struct_compat.c
+        system/credential_helper.c system/executable_path.c system/file_system.c system/files.c
+        system/memory.c system/sandbox_broker.c system/thread.c
+        text/base64.c text/buf.c text/json.c text/normalize_text.c text/pasted_key.c text/text.c
+        text/text_list.c
         time/backoff.c time/clock.c time/retention.c time/time_zone.c
-        volume/claim_size.c volume/permit.c volume/pattern.c volume/sink.c volume/stage.c
+        volume/claim_size.c volume/permit.c volume/sink.c volume/stage.c volume/test_pattern.c
     LINK PkgConfig::JANSSON PkgConfig::OPENSSL Threads::Threads)
 
 # For programs: what they free is overwritten. Sanitizers have a free() of their own.

@@ -7,7 +7,7 @@
 #include <strings.h>
 
 #include "base/num.h"
-#include "base/system/child.h"
+#include "base/system/credential_helper.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "base/text/secret_text.h"

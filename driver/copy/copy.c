@@ -4,18 +4,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/advice.h"
 #include "base/crypto/digest.h"
+#include "base/error_advice.h"
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "confine/confine.h"
 #include "copy/arguments.h"
 #include "copy/options.h"
 #include "copy/progress.h"
 #include "copy/report.h"
 #include "copy/signals.h"
 #include "files/files_probe.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
+#include "sandbox/sandbox.h"
 
 /* --- decant copy --- */
 

@@ -12,7 +12,7 @@
 #include "copy/settings_file.h"
 #include "files/file_options.h"
 #include "files/files_fill.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 
 static bool is_hub(const char *word)
 {

@@ -7,7 +7,7 @@
 
 #include "base/num.h"
 #include "files/file_options.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 
 /* Properties of SOURCE and TARGET that determine which options apply. */
 enum {

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "confine/confine.h"
 #include "copy/exit_codes.h"
-#include "net/width.h"
+#include "net/connection_tuner.h"
+#include "sandbox/sandbox.h"
 
 /* --- Options of several commands --- */
 

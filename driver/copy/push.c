@@ -10,12 +10,11 @@
 #include <unistd.h>
 
 #include "age/age.h"
-#include "base/advice.h"
+#include "base/error_advice.h"
 #include "base/num.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
 #include "chain/names.h"
-#include "confine/confine.h"
 #include "copy/arguments.h"
 #include "copy/options.h"
 #include "copy/progress.h"
@@ -24,9 +23,10 @@
 #include "decant/cleanup.h"
 #include "decant/fill.h"
 #include "push/push.h"
+#include "push/sandboxed_push.h"
 #include "push/standalone.h"
-#include "push/task.h"
 #include "registry/reference.h"
+#include "sandbox/sandbox.h"
 #include "store/directory/directory.h"
 
 /*

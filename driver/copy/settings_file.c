@@ -2,7 +2,7 @@
 /* copy/settings_file.c - reads environment variables and parses INI files. */
 #include "copy/settings_file.h"
 #include "base/num.h"
-#include "base/text/plain_text.h"
+#include "base/text/normalize_text.h"
 #include "base/text/text.h"
 #include "decant/cleanup.h"
 

@@ -23,10 +23,10 @@
 #include "copy/web_identity.h"
 #include "decant/cleanup.h"
 #include "files/file_options.h"
-#include "location/kinds.h"
-#include "net/address.h"
-#include "net/header.h"
+#include "location/source_kinds.h"
+#include "net/address_policy.h"
 #include "net/http.h"
+#include "net/user_header.h"
 #include "registry/reference.h"
 
 /* --- SOURCE is an object in a bucket --- */

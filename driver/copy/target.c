@@ -12,7 +12,7 @@
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "files/file_options.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 
 enum { RELEASE_MS = 3000, RELEASE_STEP_MS = 10 };
 

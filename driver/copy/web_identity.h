@@ -7,7 +7,7 @@
 #pragma once
 #include <stdbool.h>
 
-#include "net/temporary_login.h"
+#include "net/temporary_credentials.h"
 
 struct copy_web_identity;
 

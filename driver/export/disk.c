@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "base/num.h"
-#include "base/system/broker.h"
 #include "base/system/files.h"
+#include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
 
 /* --- Deciding whether a directory is a disk or a file tree --- */

@@ -12,11 +12,11 @@
 #include <stdint.h>
 
 #include "decant/err.h"
+#include "export/compression.h"
 #include "export/data_map.h"
 #include "export/disk.h"
-#include "export/packing.h"
 #include "export/qcow2_layout.h"
-#include "export/tree_cuts.h"
+#include "export/tar_block_boundaries.h"
 
 enum dc_export_format {
     DC_EXPORT_RAW,

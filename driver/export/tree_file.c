@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "archive/tar_file.h"
+#include "archive/virtual_tar.h"
 #include "base/num.h"
 #include "base/system/files.h"
 #include "base/text/buf.h"

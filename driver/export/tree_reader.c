@@ -7,7 +7,7 @@
 #include <fcntl.h>
 #include <string.h>
 
-#include "archive/tar_file.h"
+#include "archive/virtual_tar.h"
 #include "base/num.h"
 #include "base/system/files.h"
 #include "decant/cleanup.h"

@@ -11,8 +11,8 @@
  */
 #pragma once
 #include "archive/pack.h"
-#include "base/volume/export_watch.h"
-#include "export/tree_cuts.h"
+#include "base/volume/export_cancel.h"
+#include "export/tar_block_boundaries.h"
 #include "export/tree_file.h"
 
 struct dc_tree_reader {

@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
-#include "archive/confined_tree.h"
+#include "archive/safe_paths.h"
 #include "base/system/thread.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(gateway CONVERSION
-    SOURCES agent_upload.c agents.c download.c download_request.c
-        export_reader.c http_put.c ipv6_relay.c listener.c locate.c metrics.c peer_health.c
-        request.c resolve.c tus.c virtctl.c
+    SOURCES agent_upload.c agents.c download.c download_request.c export_reader.c http_put.c
+        ipv6_relay.c listener.c locate_agent.c metrics.c peer_health.c request.c resolve.c tus.c
+        virtctl.c
     LINK decant_base decant_web decant_net decant_rpc CIVETWEB::CIVETWEB)
 
 # What CivetWeb loads for TLS: see tls/libssl.c. In the build tree and installed it is at the same

@@ -16,7 +16,7 @@
 #include <stdint.h>
 
 #include "base/system/thread.h"
-#include "gateway/locate.h"
+#include "gateway/locate_agent.h"
 
 /*
  * Bytes per PutUpload call, slightly below the agent's limit. Each call costs about as much CPU

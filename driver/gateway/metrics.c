@@ -12,9 +12,9 @@
 #include "decant/cleanup.h"
 #include "gateway/peer_health.h"
 #include "gateway/resolve.h"
+#include "web/http_server.h"
 #include "web/metrics.h"
-#include "web/process.h"
-#include "web/web.h"
+#include "web/process_metrics.h"
 
 enum { OK = 200, UNAVAILABLE = 503 };
 

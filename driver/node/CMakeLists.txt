@@ -4,21 +4,24 @@ decant_room(node
         request.c run_job.c source_volume.c volume.c
         clone/remote_source.c clone/serve_source.c
         export/push.c export/serve.c
-        fill/bandwidth.c fill/content_sum.c fill/filled_record.c fill/folders.c fill/image_root.c
-        fill/loop_threads.c fill/run_engine.c fill/run_files.c fill/run_fill.c
-        fill/run_probe.c fill/shared_downloads.c fill/work_folder.c
-        jobs/budget.c jobs/job_status.c jobs/run_queue.c jobs/table.c
-        service/fills.c service/handovers.c service/objects.c service/probe.c service/status.c service/watch.c
-        state/fill_log.c state/handover_log.c state/journal.c state/restart_records.c state/worker_checkpoint.c
-        tasks/checksum_file.c tasks/backups.c tasks/objects.c tasks/sync_backups.c tasks/tasks.c
+        fill/bandwidth.c fill/completion_record.c fill/image_root.c fill/loop_threads.c
+        fill/multiple_sources.c fill/run_engine.c fill/run_files.c fill/run_fill.c
+        fill/run_probe.c fill/shared_downloads.c fill/tree_checksum.c fill/work_directory.c
+        jobs/job_status.c jobs/memory_budget.c jobs/run_queue.c jobs/table.c
+        service/bucket_objects.c service/fills.c service/handovers.c service/probe.c
+        service/status.c service/watch.c
+        state/fill_log.c state/handover_log.c state/journal.c state/restart_records.c
+        state/worker_checkpoint.c
+        tasks/backups.c tasks/bucket_objects.c tasks/checksum_file.c tasks/sync_backups.c
+        tasks/tasks.c
         upload/service.c upload/upload.c
-    LINK decant_web decant_net decant_confine decant_fill decant_archive decant_export decant_catalogue decant_attach decant_rpc)
+    LINK decant_web decant_net decant_sandbox decant_fill decant_archive decant_export decant_catalogue decant_attach decant_rpc)
 decant_program(decant-node node SOURCES main.c)
-target_link_libraries(decant-node PRIVATE confined_child)
+target_link_libraries(decant-node PRIVATE sandboxed_child)
 
 # decant-node and deploy/image/build find it here.
 decant_program(decant-confined node SOURCES tasks/main.c FOLDER lib/decant)
-target_link_libraries(decant-confined PRIVATE confined_child)
+target_link_libraries(decant-confined PRIVATE sandboxed_child)
 set_target_properties(decant-confined PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/decant)
 target_link_options(decant-confined PRIVATE LINKER:--as-needed)
 
@@ -32,7 +35,7 @@ set_target_properties(hand_over_root PROPERTIES OUTPUT_NAME hand-over-root.stati
 add_dependencies(decant-node decant-confined hand_over_root)
 install(TARGETS hand_over_root RUNTIME DESTINATION lib/decant)
 
-add_executable(decant-witness witness.c)
+add_executable(decant-witness volume_checker.c)
 target_link_libraries(decant-witness PRIVATE decant_base)
 set_target_properties(decant-witness PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib/decant)
 add_dependencies(decant-node decant-witness)

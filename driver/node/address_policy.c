@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "net/address.h"
-#include "net/machine.h"
+#include "net/address_policy.h"
+#include "net/host_address.h"
 
 /*
  * Ranges that are denied by default. Taken from the IANA IPv4 and IPv6 Special-Purpose Address

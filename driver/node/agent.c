@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/program/widen.h"
+#include "base/program/struct_compat.h"
 #include "decant/cleanup.h"
 #include "decant/fill.h"
 #include "decant/log.h"

@@ -5,7 +5,6 @@
 #include <stdint.h>
 
 #include "base/text/text.h"
-#include "confine/confine.h"
 #include "decant/agent.h"
 #include "decant/err.h"
 #include "export/tree_reader.h"
@@ -20,6 +19,7 @@
 #include "node/state/fill_log.h"
 #include "node/upload/upload.h"
 #include "rpc/rpc.h"
+#include "sandbox/sandbox.h"
 
 /* Maximum number of idle CSI driver connections to cache. Each running fill has its own. */
 #define DC_DRIVERS_IDLE 8

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "archive/ceph_fuse.h"
-#include "archive/confined_tree.h"
+#include "archive/safe_paths.h"
 #include "base/num.h"
 #include "base/system/file_system.h"
 #include "base/system/files.h"

@@ -11,8 +11,8 @@
 
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
+#include "web/http_server.h"
 #include "web/metrics.h"
-#include "web/web.h"
 
 #define HANG_MS 1000u /* No event loop callback or job table operation should take this long. */
 

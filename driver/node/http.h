@@ -7,11 +7,11 @@
  * reason per line. Otherwise both return 200.
  */
 #pragma once
-#include "confine/confine.h"
 #include "decant/err.h"
 #include "node/fill/fill.h"
 #include "node/jobs/table.h"
 #include "node/metrics.h"
+#include "sandbox/sandbox.h"
 
 struct dc_node_http;
 

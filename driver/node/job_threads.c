@@ -10,7 +10,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "decant/log.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 #include "node/agent.h"
 
 /* CSI calls and logging need little stack, but sanitizers triple the usage. */

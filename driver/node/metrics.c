@@ -8,11 +8,11 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "confine/confine.h"
 #include "decant/cleanup.h"
 #include "node/jobs/table.h"
+#include "sandbox/sandbox.h"
 #include "web/metrics.h"
-#include "web/process.h"
+#include "web/process_metrics.h"
 
 #define MS DC_NS_PER_MS
 #define S  DC_NS_PER_S

@@ -9,10 +9,10 @@
 #include "age/keys.h"
 #include "base/crypto/checksum_list.h"
 #include "base/text/text.h"
-#include "base/volume/folder_name.h"
+#include "base/volume/directory_name.h"
 #include "decant/cleanup.h"
-#include "location/kinds.h"
-#include "net/header.h"
+#include "location/source_kinds.h"
+#include "net/user_header.h"
 #include "node/state/journal.h"
 #include "node/upload/upload_priv.h"
 #include "registry/reference.h"
@@ -270,7 +270,7 @@ static int take_files(const Decant__V1alpha1__Source *msg, bool archive,
 
 /*
  * Validates the list of directories. Their sources are converted later: see
- * node/fill/folders.h.
+ * node/fill/multiple_sources.h.
  */
 static int folders_source(const Decant__V1alpha1__Source *msg, struct dc_source_spec *ret,
                           const char ***ret_headers, struct dc_err *err)

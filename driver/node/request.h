@@ -7,7 +7,7 @@
 #include "attach/attach.h"
 #include "decant/err.h"
 #include "decant/source.h"
-#include "net/temporary_login.h"
+#include "net/temporary_credentials.h"
 #include "node/jobs/table.h"
 #include "proto/decant.pb-c.h"
 

@@ -37,8 +37,8 @@ void dc_rpc_loop(grpc_completion_queue *cq);
 void dc_rpc_forget_stack(void);
 
 /*
- * Disables Abseil's deadlock detection (see lock_checks.c). Returns false if this build lacks
- * the switch.
+ * Disables Abseil's deadlock detection (see deadlock_detection.c). Returns false if this build
+ * lacks the switch.
  */
 bool dc_rpc_stop_lock_checks(void);
 /* Starts a batch and asserts success, since it fails only if the gRPC API is misused. */

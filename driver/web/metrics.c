@@ -12,7 +12,7 @@
 #include "base/text/text.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
-#include "web/text.h"
+#include "web/prometheus_text.h"
 
 #define SERIES_MAX 64u
 

@@ -9,8 +9,8 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "confine/confine.h"
 #include "decant/cleanup.h"
+#include "sandbox/sandbox.h"
 
 static bool is_stopped(void *arg, struct dc_err *err)
 {

@@ -7,15 +7,15 @@
 
 #include <stdio.h>
 
-#include "agents/cache_claim.h"
-#include "agents/new_volume.h"
-#include "agents/nodes.h"
 #include "cache/observe.h"
 #include "cache/status.h"
 #include "decant/log.h"
 #include "runtime/process/metrics.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/destroy.h"
+#include "shared/volumes/cache_pvc.h"
+#include "shared/volumes/new_pv_binding.h"
+#include "shared/volumes/node_selection.h"
 
 /* --- Options and metrics --- */
 
@@ -267,7 +267,7 @@ static void forget_refusals(struct dc_view *view, struct dc_outcome *out)
 
 /*
  * Flag the spares that the agents have not confirmed as unused, so that they are not deleted.
- * The populator queries the agents; see claims/used_spares.h.
+ * The populator queries the agents; see claims/history/used_spares.h.
  */
 static void find_doubtful_spares(struct dc_view *view, struct dc_cache_observation *s,
                                  struct dc_outcome *out)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * cache/controller.h - the controller of the volume cache. It enforces limits, evicts volumes,
- * and creates spares (pre-populated clones). See agents/cache_claim.h.
+ * and creates spares (pre-populated clones). See shared/volumes/cache_pvc.h.
  */
 #pragma once
 #include "base/num.h"

@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agents/cache_claim.h"
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "runtime/process/runtime.h"
+#include "shared/volumes/cache_pvc.h"
 
 /*
  * An unready snapshot older than this is blocked by something else, and does not count as a

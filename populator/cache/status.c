@@ -5,12 +5,12 @@
  */
 #include "cache/status.h"
 
-#include "agents/cache_claim.h"
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "cache/observe.h"
 #include "plan/plan.h"
 #include "runtime/process/runtime.h"
+#include "shared/volumes/cache_pvc.h"
 
 struct summary {
     json_int_t volumes, spares;

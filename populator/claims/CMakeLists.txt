@@ -1,8 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(claims CONVERSION
-    SOURCES agent_checks.c apply.c apply_fill.c apply_volumes.c bundle_secrets.c controller.c device_snapshots.c failing.c fills.c
-        front_binding.c front_classes.c guards.c handovers.c hidden_claim.c imports.c leftovers.c listings.c
-        metrics.c outages.c pinned_version.c population.c probe.c proxies.c rebind.c rebind_check.c reconcile.c released_volumes.c
-        secret_changes.c uploads.c used_spares.c witnesses.c worker_share.c zeroing.c wrong_group.c
+    SOURCES controller.c reconcile.c
+        apply/agent_actions.c apply/apply.c apply/create_actions.c apply/fill_status.c
+        apply/rebind.c apply/rebind_check.c apply/temporary_pvc.c apply/worker_sharing.c
+        apply/zeroing.c
+        history/handover_queries.c history/handovers.c history/released_volumes.c
+        history/used_spares.c
+        sources/imports.c sources/pinned_version.c sources/probe.c sources/secret_changes.c
+        sources/shared_listings.c sources/uploads.c
+        status/failure_tracking.c status/metrics.c status/outages.c status/population.c
+        status/wrong_api_group.c
+        upkeep/agent_health_checks.c upkeep/autoscaler_guards.c upkeep/bundle_secrets.c
+        upkeep/device_snapshots.c upkeep/front_class_binding.c upkeep/front_classes.c
+        upkeep/proxy_pvcs.c upkeep/uninstall.c
     LINK decant_base decant_web decant_net decant_registry decant_plan decant_kube decant_runtime decant_rpc
-        decant_agents decant_observe)
+        decant_shared decant_observe)

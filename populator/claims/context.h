@@ -6,7 +6,7 @@
  *     Imports       probe the source, and report the result (imports.h)
  *     Uploads       publish the URL and the token (uploads.h)
  *     Populations   report progress to the user (population.h)
- *     agents        check their health, and cancel orphaned fills (agent_checks.h)
+ *     agents        check their health, and cancel orphaned fills (agent_health_checks.h)
  *
  * The PVC reconciler hands status updates to the other reconcilers, so that no PVC waits for
  * them.
@@ -14,13 +14,13 @@
 #pragma once
 #include <sys/queue.h>
 
-#include "agents/calls.h"
-#include "agents/logins.h"
 #include "claims/controller.h"
-#include "claims/metrics.h"
+#include "claims/status/metrics.h"
 #include "observe/observation.h"
 #include "plan/history.h"
 #include "runtime/containers/key_list.h"
+#include "shared/agent_client/agent_calls.h"
+#include "shared/source_spec/token_exchange.h"
 
 /* The probes that are running, and those that are queued. */
 struct dc_probes {
@@ -28,7 +28,7 @@ struct dc_probes {
     TAILQ_HEAD(, dc_entry) running, waiting;
 };
 
-/* The state of the handover queries to the agents. See claims/witnesses.h. */
+/* The state of the handover queries to the agents. See claims/history/handover_queries.h. */
 struct dc_witnesses {
     /*
      * Maps each handover key to {"number", "asked", "handover"}, or to true if no query is

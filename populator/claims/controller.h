@@ -5,8 +5,8 @@
 #pragma once
 #include <stdint.h>
 
-#include "agents/settings.h"
 #include "runtime/frame/controller.h"
+#include "shared/agent_client/agent_settings.h"
 
 struct dc_claims_settings {
     struct dc_agent_settings agents;

@@ -11,7 +11,7 @@ foreach(manifest IN LISTS manifests)
 endforeach()
 string(REGEX REPLACE "(..)" "0x\\1," rbac "${rbac}")
 file(CONFIGURE OUTPUT rbac.c @ONLY
-    CONTENT "#include \"cli/check.h\"\n\nconst char cli_rbac[] = {@rbac@0};\n")
+    CONTENT "#include \"cli/doctor/check.h\"\n\nconst char cli_rbac[] = {@rbac@0};\n")
 
 # So are the CRDs. The YAML parser takes no aliases, so what one repeats is compared only where it is written out.
 file(GLOB manifests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/deploy/crds/*.yaml
@@ -28,23 +28,41 @@ string(REGEX REPLACE "([:-]) \\*[A-Za-z][-A-Za-z0-9_]*" "\\1 {}" crds "${crds}")
 string(HEX "${crds}" crds)
 string(REGEX REPLACE "(..)" "'\\\\x\\1'," crds "${crds}")
 file(CONFIGURE OUTPUT crds.c @ONLY
-    CONTENT "#include \"cli/check.h\"\n\nconst char cli_crds[] = {@crds@0};\n")
+    CONTENT "#include \"cli/doctor/check.h\"\n\nconst char cli_crds[] = {@crds@0};\n")
 
 decant_room(cli
-    SOURCES backup_now.c check_bundles.c check_confinement.c check_install.c check_kinds.c check_run.c check_storage.c claims.c cluster_session.c doctor.c download.c download_export.c download_format.c download_target.c finding.c forward.c
-        complete.c object_name.c preflight.c protection_watch.c wait.c
-        archive_survey.c clone.c content.c import.c manifests.c new_pvc.c populate.c retry.c schedule.c stale_failure.c
-        cache.c gateway_client.c hold.c images.c kept_volumes.c locate.c options.c protect.c snapshots.c status.c status_protection.c status_table.c text.c upload.c upload_claim.c upload_content.c upload_file.c ${CMAKE_CURRENT_BINARY_DIR}/rbac.c ${CMAKE_CURRENT_BINARY_DIR}/crds.c
-        backups/classes.c backups/create.c backups/directory.c backups/files.c backups/list.c backups/options.c backups/prune.c backups/recover.c
-        backups/recovery.c backups/salvage.c backups/store.c backups/verify.c backups/volume.c backups/volume_export.c
-        proof/checks.c proof/host_directory.c proof/leftovers.c proof/objects.c proof/programs.c proof/proof.c proof/report.c
-        proof/start_over.c storage_traits.c
-        check_leftovers.c check_rollouts.c missing_kind.c
-        support/bundle.c support/redact.c support/tarball.c
-        check_stuck.c observe_stuck.c
-    LINK decant_base decant_net decant_catalogue decant_copy decant_recovery decant_kube decant_agents decant_plan decant_runtime PkgConfig::ARCHIVE)
+    SOURCES options.c shell_completion.c
+        ${CMAKE_CURRENT_BINARY_DIR}/crds.c ${CMAKE_CURRENT_BINARY_DIR}/rbac.c
+        backups/create_objects.c backups/extract_directory.c backups/files.c backups/list.c
+        backups/options.c backups/prune.c backups/recover.c backups/rewrite_manifests.c
+        backups/salvage.c backups/storage_classes.c backups/store.c backups/verify.c
+        backups/volume_export.c backups/volume_reader.c
+        common/cluster_session.c common/content_type.c common/find_installation.c
+        common/manifests.c common/missing_kind.c common/new_pvc.c common/object_name.c
+        common/preflight.c common/pvc_status.c common/stale_failure.c common/text_output.c
+        common/wait.c
+        doctor/check_bundled_agents.c doctor/check_crds.c doctor/check_install.c
+        doctor/check_leftovers.c doctor/check_pods.c doctor/check_rollouts.c
+        doctor/check_sandbox.c doctor/check_storage.c doctor/check_stuck_objects.c
+        doctor/doctor.c doctor/findings.c doctor/observe_stuck_objects.c doctor/storage_traits.c
+        doctor/class_test/checks.c doctor/class_test/class_test.c doctor/class_test/cleanup.c
+        doctor/class_test/host_directory.c doctor/class_test/objects.c
+        doctor/class_test/pods_and_commands.c doctor/class_test/report.c
+        doctor/class_test/second_attempt.c
+        doctor/support/bundle.c doctor/support/redact.c doctor/support/tarball.c
+        populate/clone.c populate/import.c populate/populate.c populate/retry.c
+        protect/backup_now.c protect/hold.c protect/list_snapshots.c protect/schedule.c
+        protect/snapshot_and_restore.c
+        status/kept_volumes.c status/list_caches.c status/list_images.c
+        status/protection_watch.c status/status.c status/status_protection.c
+        status/status_table.c
+        transfer/download.c transfer/download_export.c transfer/download_file.c
+        transfer/download_format.c transfer/gateway_client.c transfer/measure_archive.c
+        transfer/port_forward.c transfer/upload.c transfer/upload_content.c
+        transfer/upload_file.c transfer/upload_pvc.c
+    LINK decant_base decant_net decant_catalogue decant_copy decant_recovery decant_kube decant_shared decant_plan decant_runtime PkgConfig::ARCHIVE)
 decant_program(decant cli SOURCES main.c FOLDER ${CMAKE_INSTALL_BINDIR})
-target_link_libraries(decant PRIVATE confined_child)
+target_link_libraries(decant PRIVATE sandboxed_child)
 # Of the room runtime it needs no gRPC, which would open descriptors before main() has looked at the standard ones.
 target_link_options(decant PRIVATE LINKER:--as-needed)
 

@@ -6,9 +6,9 @@
 #pragma once
 #include "base/text/buf.h"
 #include "base/text/json.h"
+#include "cli/common/text_output.h"
+#include "cli/common/wait.h"
 #include "cli/options.h"
-#include "cli/text.h"
-#include "cli/wait.h"
 #include "copy/exit_codes.h"
 #include "decant/err.h"
 

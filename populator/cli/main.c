@@ -11,14 +11,14 @@
 
 #include "base/num.h"
 #include "base/program/startup.h"
-#include "cli/archive_survey.h"
 #include "cli/backups/options.h"
 #include "cli/commands.h"
-#include "confine/confine.h"
+#include "cli/transfer/measure_archive.h"
 #include "copy/options.h"
 #include "copy/report.h"
 #include "copy/signals.h"
-#include "push/task.h"
+#include "push/sandboxed_push.h"
+#include "sandbox/sandbox.h"
 
 #define SECTIONS_MAX     8
 #define FIRST_OF_BACKUPS (COPY_COMMANDS + CLI_COMMANDS)

@@ -7,7 +7,7 @@
 
 #include "base/num.h"
 #include "cli/commands.h"
-#include "cli/object_name.h"
+#include "cli/common/object_name.h"
 
 static const struct dc_manual_row environment[] = {
     {"KUBECONFIG",

@@ -6,7 +6,7 @@
 #pragma once
 #include "base/text/json.h"
 #include "decant/err.h"
-#include "gateway/locate.h"
+#include "gateway/locate_agent.h"
 #include "kube/client.h"
 #include "kube/watch.h"
 

@@ -200,8 +200,8 @@ static bool is_being_released(struct dc_gw_api_client *client, const char *name)
 
 /*
  * Delays admission while a deleted DataVolume of the same name still has our finalizer
- * (cdi/datavolumes/kept_claims.c). CDI clients recreate a DataVolume right after deleting it,
- * and the API server checks for conflicts only after admission.
+ * (cdi/datavolumes/pvc_protection.c). CDI clients recreate a DataVolume right after deleting
+ * it, and the API server checks for conflicts only after admission.
  */
 static void await_namesake(struct dc_gw_api_client *client, const json_t *review)
 {

@@ -3,7 +3,7 @@
  * kube/client.c - queues, sends and retries API requests.
  *
  * A connection failure, a timeout, and a response that is malformed or too large all give
- * DC_KUBE_UNKNOWN. kube/status.h classifies the server's error responses.
+ * DC_KUBE_UNKNOWN. kube/response_status.h classifies the server's error responses.
  */
 #include "kube/client.h"
 
@@ -14,11 +14,11 @@
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "base/time/clock.h"
-#include "kube/item_reader.h"
+#include "kube/credential_refresh.h"
+#include "kube/list_item_reader.h"
 #include "kube/parse_object.h"
-#include "kube/plugin.h"
 #include "kube/request.h"
-#include "kube/status.h"
+#include "kube/response_status.h"
 #include "kube/transport.h"
 
 #define CALL_TIMEOUT_MS 30000

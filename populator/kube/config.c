@@ -9,8 +9,8 @@
 #include "base/text/buf.h"
 #include "base/text/secret_text.h"
 #include "decant/cleanup.h"
-#include "kube/file.h"
-#include "kube/plugin.h"
+#include "kube/credential_refresh.h"
+#include "kube/read_file.h"
 
 #define NAMESPACE_MAX_BYTES 256 /* A namespace is a DNS label of at most 63 bytes. */
 

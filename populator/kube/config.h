@@ -29,7 +29,10 @@ struct dc_kube_config {
     char *token_file; /* Checked before each request. Takes precedence over `token`. */
     char *ns;         /* Namespace of the context or pod, or "default". */
     bool insecure;    /* Do not verify the server's certificate. */
-    /* Credential plugin that renews the token or client certificate; see kube/plugin.h. */
+    /*
+     * Credential plugin that renews the token or client certificate; see
+     * kube/credential_refresh.h.
+     */
     struct dc_kube_plugin *plugin;
     /* Wall-clock time at which the plugin's credentials expire, or 0 for never. */
     int64_t expires_ms;
@@ -48,8 +51,8 @@ int dc_kube_config_load(const char *path, const char *context, struct dc_kube_co
 
 /*
  * Load a kubeconfig file. A NULL `context` selects its current-context. Paths are relative to
- * the file's directory. A credential plugin is run; see kube/exec_credentials.h for its errors.
- * Other errors:
+ * the file's directory. A credential plugin is run; see kube/credential_plugin.h for its
+ * errors. Other errors:
  *
  *     DC_NOT_FOUND     the file, context, cluster or user does not exist
  *     DC_BAD_INPUT     the file is not a valid kubeconfig; YAML errors give the line

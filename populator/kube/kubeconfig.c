@@ -13,9 +13,9 @@
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "kube/config.h"
-#include "kube/file.h"
-#include "kube/plugin.h"
-#include "kube/yaml_tree.h"
+#include "kube/credential_refresh.h"
+#include "kube/read_file.h"
+#include "kube/yaml_parse.h"
 
 #define CA_MAX_BYTES (1 << 20) /* About five times the size of a distribution's CA bundle. */
 

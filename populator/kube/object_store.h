@@ -12,7 +12,7 @@
 
 #include "base/text/json.h"
 #include "decant/err.h"
-#include "kube/text_codes.h"
+#include "kube/json_compression.h"
 
 struct dc_kube_store;
 

@@ -9,7 +9,7 @@
 #include "base/text/buf.h"
 #include "base/text/json.h"
 #include "base/text/secret_text.h"
-#include "kube/status.h"
+#include "kube/response_status.h"
 
 #define LIST_LIMIT 500
 #define QUERY_MAX  (16 * DC_KIB) /* Continue tokens are a few hundred bytes long. */

@@ -11,7 +11,7 @@
 #include "base/text/json.h"
 #include "base/text/secret_text.h"
 #include "decant/cleanup.h"
-#include "kube/file.h"
+#include "kube/read_file.h"
 
 #define TOKEN_MAX_BYTES (64 * 1024) /* A ServiceAccount token is 1 to 2 KiB long. */
 

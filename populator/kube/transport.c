@@ -10,7 +10,7 @@
 #include "base/text/secret_text.h"
 #include "base/time/backoff.h"
 #include "decant/cleanup.h"
-#include "kube/plugin.h"
+#include "kube/credential_refresh.h"
 #include "net/proxy.h"
 
 #define HEADERS_MAX 13

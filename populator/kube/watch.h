@@ -22,7 +22,7 @@
 #include "decant/err.h"
 #include "kube/cache.h"
 #include "kube/client.h"
-#include "kube/item_reader.h"
+#include "kube/list_item_reader.h"
 #include "kube/resource.h"
 
 struct dc_kube_watch;

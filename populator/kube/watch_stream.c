@@ -10,10 +10,10 @@
 #include "base/num.h"
 #include "base/text/json.h"
 #include "base/time/clock.h"
+#include "kube/credential_refresh.h"
 #include "kube/parse_object.h"
-#include "kube/plugin.h"
 #include "kube/request.h"
-#include "kube/status.h"
+#include "kube/response_status.h"
 #include "kube/watch_priv.h"
 
 /* An object is at most 1.5 MiB in etcd, but larger as JSON. */

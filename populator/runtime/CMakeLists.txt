@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(runtime CONVERSION
-    SOURCES activity.c condition.c crd_owner.c features.c ignored.c names.c prune_marks.c sidecars.c source_version.c
+    SOURCES condition.c crd_owner.c features.c gitops_markers.c ignored_settings.c names.c
+        progress_state.c sidecars.c source_version.c
         certs/ca.c certs/cert_rotation.c certs/cert_secrets.c certs/certs.c
         containers/due_queue.c containers/key_list.c containers/map.c
-        frame/cached_pod.c frame/caches.c frame/health.c frame/kinds.c frame/outcome.c
-        frame/states.c frame/turn.c frame/view.c frame/work.c
+        frame/apply_outcome.c frame/cache_settings.c frame/cached_pod.c frame/caches.c
+        frame/health.c frame/outcome.c frame/state_metrics.c frame/view.c frame/work_queue.c
         process/controllers.c process/http.c process/leader.c process/metrics.c
         process/program.c process/runtime.c process/settings.c
         schedule/schedule.c schedule/scheduled_snapshot.c
-        storage/bundle.c storage/claim_data.c storage/class_lookup.c storage/pending_clones.c
-        storage/destroy.c storage/kept_volume.c storage/new_claim.c storage/private_storage.c storage/storage_class.c
-        storage/driver_errors.c storage/driver_variants.c storage/drivers.c storage/traits.c storage/volume_snapshots.c
+        storage/bundle.c storage/claim_data.c storage/class_lookup.c storage/destroy.c
+        storage/driver_errors.c storage/driver_variants.c storage/drivers.c
+        storage/kept_volume.c storage/new_claim.c storage/pending_clones.c
+        storage/private_storage.c storage/storage_class.c storage/traits.c
+        storage/volume_snapshots.c
     LINK decant_base decant_web decant_net decant_kube decant_rpc PkgConfig::OPENSSL)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * runtime/cache_names.h - the labels and annotations of the volume cache. See
- * agents/cache_claim.h.
+ * shared/volumes/cache_pvc.h.
  */
 #pragma once
 #include "runtime/names.h"

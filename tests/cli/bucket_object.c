@@ -27,9 +27,9 @@
 #include "base/system/files.h"
 #include "node/tasks/backups.h"
 #include "node/tasks/tasks.h"
-#include "push/folder.h"
 #include "push/object.h"
 #include "push/push.h"
+#include "push/store_directory.h"
 #include "rpc/msg.h"
 
 static bool never(void *arg)

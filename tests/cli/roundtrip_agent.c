@@ -13,13 +13,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agents/source.h"
 #include "base/system/files.h"
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
-#include "exports/manifests.h"
-#include "kube/yaml_tree.h"
+#include "exports/export/manifests.h"
+#include "kube/yaml_parse.h"
 #include "roundtrip_controller.h"
+#include "shared/source_spec/source_spec.h"
 #include "unit/node/agent_fixture.h"
 
 #define ID    "fill-1"

@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
+#include "rpc/legacy_export.h"
 #include "rpc/msg.h"
-#include "rpc/released_export.h"
 #include "unit/exports/report_fixture.h"
 
 Decant__V1alpha1__StartExportRequest *make_push_request(const json_t *export,

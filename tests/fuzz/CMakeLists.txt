@@ -31,7 +31,7 @@ decant_fuzz(archive SOURCES scratch_dir.c LINK decant_files OPTIONS -Wl,--wrap=s
 decant_fuzz(attached LINK decant_node)
 decant_fuzz(catalogue SOURCES store.c LINK decant_catalogue OPTIONS -Wl,--wrap=dc_call_start)
 decant_fuzz(chain LINK decant_chain)
-decant_fuzz(confined LINK decant_confine)
+decant_fuzz(confined LINK decant_sandbox)
 decant_fuzz(decode LINK decant_decode stages_of_tests)
 decant_fuzz(descriptor LINK decant_source decant_wrapper)
 decant_fuzz(file_list SOURCES store.c LINK decant_files OPTIONS -Wl,--wrap=dc_call_start)

@@ -3,7 +3,7 @@
 #include <netinet/in.h>
 
 #include "fuzz/fuzz.h"
-#include "net/address.h"
+#include "net/address_policy.h"
 
 enum { ENTRIES = 8, ADDRESS = 16 };
 

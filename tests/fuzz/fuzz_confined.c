@@ -3,8 +3,8 @@
 #include "base/err.h"
 #include "base/num.h"
 #include "base/text/text.h"
-#include "confine/messages.h"
 #include "fuzz/fuzz.h"
+#include "sandbox/messages.h"
 
 static void check_shown(const char *text, size_t size)
 {

@@ -5,8 +5,8 @@
 #include "decant/cleanup.h"
 #include "format/vmdk_descriptor.h"
 #include "fuzz/fuzz.h"
-#include "source/sibling.h"
-#include "wrapper/extent_name.h"
+#include "source/sibling_file.h"
+#include "wrapper/vmdk_extent_name.h"
 
 #define FOLDER "https://server/folder/"
 

@@ -2,7 +2,7 @@
 /* fuzz/fuzz_http_head.c - the lines of an answer's head, and what they mean for a download. */
 #include "fuzz/fuzz.h"
 #include "net/http_head.h"
-#include "source/http_response.h"
+#include "source/http/response.h"
 
 static void judge(const struct http_head *h, unsigned choice)
 {

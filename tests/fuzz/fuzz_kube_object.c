@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fuzz/fuzz_kube_object.c - an object of the API, whose texts any user may choose: parsed without managedFields, and packed for a cache. */
 #include "fuzz/fuzz.h"
-#include "kube/item_reader.h"
+#include "kube/json_compression.h"
+#include "kube/list_item_reader.h"
 #include "kube/parse_object.h"
-#include "kube/text_codes.h"
 
 static void pack_object(const json_t *object)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fuzz/fuzz_layer.c - a layer of an image: its entries, in pieces of a size that the first byte says. */
-#include "files/single_file.h"
+#include "files/single_file_tar.h"
 #include "fuzz/fuzz.h"
 #include "source/disk_search.h"
 

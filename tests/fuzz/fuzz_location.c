@@ -4,9 +4,9 @@
 #include "decant/source.h"
 #include "fuzz/fuzz.h"
 #include "location/nbd_url.h"
-#include "net/header.h"
 #include "net/proxy.h"
 #include "net/url.h"
+#include "net/user_header.h"
 #include "registry/reference.h"
 
 /* What people write cannot turn TLS off. */

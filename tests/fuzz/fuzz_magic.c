@@ -6,7 +6,7 @@
 #include "format/image_format.h"
 #include "fuzz/fuzz.h"
 #include "registry/disk_name.h"
-#include "wrapper/extent_name.h"
+#include "wrapper/vmdk_extent_name.h"
 
 static void read_head(const uint8_t *data, size_t size)
 {

@@ -5,7 +5,7 @@
 #include "base/text/json.h"
 #include "decant/cleanup.h"
 #include "fuzz/fuzz.h"
-#include "registry/login.h"
+#include "registry/auth_challenge.h"
 #include "registry/manifest.h"
 
 /* The password goes there. */

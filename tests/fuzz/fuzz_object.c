@@ -3,7 +3,7 @@
 #include <ctype.h>
 
 #include "base/num.h"
-#include "bucket/refusal.h"
+#include "bucket/error_response.h"
 #include "bucket/session.h"
 #include "bucket/token_exchange.h"
 #include "fuzz/fuzz.h"

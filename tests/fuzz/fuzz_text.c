@@ -4,7 +4,7 @@
 #include "base/crypto/digest.h"
 #include "base/num.h"
 #include "base/program/opts.h"
-#include "base/text/plain_text.h"
+#include "base/text/normalize_text.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"

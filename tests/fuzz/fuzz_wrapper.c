@@ -6,7 +6,7 @@
 #include "fuzz/fuzz.h"
 #include "lib/stages.h"
 #include "source/source.h"
-#include "wrapper/wrapper.h"
+#include "wrapper/disk_in_archive.h"
 
 /* Holes may be large, and cost nothing. */
 #define OUTPUT_MAX (1 * DC_MIB)

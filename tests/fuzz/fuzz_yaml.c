@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* fuzz/fuzz_yaml.c - YAML with one document, as a kubeconfig has, or with several, as the manifests of a backup. */
 #include "fuzz/fuzz.h"
-#include "kube/yaml_tree.h"
+#include "kube/yaml_parse.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

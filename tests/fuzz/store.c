@@ -11,9 +11,9 @@
 #include "base/text/buf.h"
 #include "decant/err.h"
 #include "decant/loop.h"
-#include "net/call.h"
 #include "net/http.h"
 #include "net/loop.h"
+#include "net/retrying_call.h"
 #include "store/s3/s3.h"
 
 const char *fuzz_answer;

@@ -17,7 +17,7 @@
 #include "base/text/text.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
-#include "net/call.h"
+#include "net/retrying_call.h"
 
 enum { PAGE_ENTRIES = 7 };
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "kube/status.h"
+#include "kube/response_status.h"
 #include "lib/view_fixture.h"
 
 /* --- Building a scene --- */

@@ -86,7 +86,7 @@ awk '
         complain("searches in a message, which is for people; give the error a field, or say whose text it is: /* Not our text: ... */")
     }
     FILENAME !~ /^(tests|perf)/ && code ~ /([!=]=|case|<<) DC_SOURCE_[A-Z]/ {
-        complain("tests the kind of a source; ask for a trait of location/kinds.h")
+        complain("tests the kind of a source; ask for a trait of location/source_kinds.h")
     }
     code ~ /^[ \t]*typedef[ \t]+(struct|enum|union)[^(]*$/ {
         complain("a typedef for a struct, enum or union; write the word out")

@@ -20,5 +20,5 @@ set_tests_properties(package/clone PROPERTIES LABELS release)
 set_tests_properties(package/release PROPERTIES LABELS release TIMEOUT 3600)
 
 add_executable(worker_pods worker_pods.c)
-target_link_libraries(worker_pods PRIVATE decant_agents)
+target_link_libraries(worker_pods PRIVATE decant_shared)
 set_target_properties(worker_pods PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)

@@ -2,7 +2,7 @@
 /* package/worker_pods.c - prints each kind of pod that the controller makes of the PodTemplate on standard input, one a line. */
 #include <stdio.h>
 
-#include "agents/worker.h"
+#include "shared/worker_pod/worker_pod.h"
 
 enum {
     BLOCK = 1 << 0,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* sim/cache_world.h - what the scenarios of the cache share. */
 #pragma once
-#include "agents/cache_claim.h"
+#include "shared/volumes/cache_pvc.h"
 #include "sim/claims_world.h"
 
 #define BLOCK      "volumeMode: Block"

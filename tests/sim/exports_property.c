@@ -13,13 +13,13 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "catalogue/choice.h"
+#include "catalogue/choose_backup.h"
 #include "catalogue/prune.h"
 #include "chain/index.h"
 #include "chain/lineage.h"
 #include "lib/memory_store.h"
 #include "push/standalone.h"
-#include "push/written.h"
+#include "push/write_and_verify.h"
 #include "sim/exports_catalogue.h"
 #include "sim/neighbours/bucket_objects.h"
 

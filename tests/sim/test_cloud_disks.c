@@ -2,11 +2,11 @@
 /* sim/test_cloud_disks.c - disks that live in a zone, outlive their nodes and have to be attached. */
 #include <string.h>
 
-#include "agents/copy_source.h"
 #include "base/num.h"
 #include "cache/controller.h"
 #include "claims/controller.h"
 #include "runtime/storage/traits.h"
+#include "shared/volumes/clone_source_pvc.h"
 #include "sim/cache_world.h"
 
 #define IN_A    "storageClassName: zone-a"

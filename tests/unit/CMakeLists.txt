@@ -48,8 +48,8 @@ endforeach()
 # The thread sanitizer has nothing to say of what has one thread: not of these, which take long.
 if(DECANT_SANITIZE STREQUAL "thread")
     set_tests_properties(unit/archive_deferred_dir_meta unit/archive_refused unit/fill_table unit/flat_images unit/image_read
-        unit/raw unit/runtime_cert_rotation unit/source_file unit/vhdx_read unit/vmdk_stream unit/volume unit/work_folder
-        unit/ahead_width unit/deflate64 unit/magic unit/sealed_file unit/vhdx_header
+        unit/raw unit/runtime_cert_rotation unit/source_file unit/vhdx_read unit/vmdk_stream unit/volume unit/work_directory
+        unit/source_connection_tuner unit/deflate64 unit/magic unit/encrypted_stream unit/vhdx_header
         PROPERTIES LABELS one-thread)
 endif()
 

@@ -8,7 +8,7 @@
  */
 #pragma once
 
-#include "catalogue/outdated.h"
+#include "catalogue/retention_decision.h"
 
 /* A pseudo-owner that matches backups without a marker, as written by version 0.1.0. */
 #define DC_OWNER_UNMARKED "unmarked"

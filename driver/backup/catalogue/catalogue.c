@@ -14,8 +14,8 @@
 #include "base/time/retention.h"
 #include "chain/backup_names.h"
 #include "chain/index.h"
-#include "chain/manifests_head.h"
-#include "push/folder.h"
+#include "chain/manifests_header.h"
+#include "push/store_directory.h"
 
 /* Enough for 1,100 backups of 100 volumes. Each object takes about 700 bytes of memory. */
 #define OBJECTS_MAX  400000u

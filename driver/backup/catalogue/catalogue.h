@@ -5,7 +5,7 @@
  *
  *   catalogue.c   lists all objects and orders the backups
  *   manifests.c   loads a backup's manifests
- *   read.c        derives a backup's state from its marker, manifests, verdict and indexes
+ *   read_backup.c        derives a backup's state from its marker, manifests, verdict and indexes
  *
  * With `sees_oldest`, the catalogue shows the oldest version of each object, ignoring later
  * writes and deletions. An unreachable store is never reported as an empty catalogue or a
@@ -15,9 +15,9 @@
 
 #include "age/keys.h"
 #include "base/text/json.h"
-#include "catalogue/verdict.h"
-#include "push/folder.h"
-#include "push/owner.h"
+#include "catalogue/restore_test_result.h"
+#include "push/directory_ownership.h"
+#include "push/store_directory.h"
 
 enum dc_backup_state {
     DC_BACKUP_UNREAD,
@@ -48,7 +48,7 @@ struct dc_backup {
     /* A required object is in an archive tier and must be restored before reading. */
     bool is_archived;
 
-    /* --- Cached data (see catalogue/summary.h) --- */
+    /* --- Cached data (see catalogue/read_cache.h) --- */
     json_t *texts;   /* Cached contents of the marker and other small objects, by name. */
     json_t *summary; /* Cached result of reading the manifests and indexes, or NULL. */
 
@@ -69,7 +69,7 @@ struct dc_backup {
     char problem[400];
     enum dc_err_kind refusal; /* The error kind, if the backup cannot be read or decrypted. */
 
-    /* --- Retention (see catalogue/outdated.h) --- */
+    /* --- Retention (see catalogue/retention_decision.h) --- */
     bool is_ours;
     /* Static text giving the reason to keep the backup, or NULL if it has expired. */
     const char *kept;
@@ -164,7 +164,7 @@ int dc_catalogue_open_manifests(const struct dc_catalogue *c, struct dc_backup *
 int dc_catalogue_manifests(const struct dc_catalogue *c, struct dc_backup *backup, char **ret,
                            struct dc_err *err);
 
-/* --- read.c --- */
+/* --- read_backup.c --- */
 
 /*
  * Reads the markers of a schedule's n newest backups, and then sorts. A NULL schedule matches

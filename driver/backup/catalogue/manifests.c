@@ -9,7 +9,7 @@
 #include "base/text/secret_text.h"
 #include "catalogue/catalogue.h"
 #include "chain/backup_names.h"
-#include "chain/manifests_head.h"
+#include "chain/manifests_header.h"
 
 struct opening {
     struct dc_store_folder folder;

@@ -2,7 +2,7 @@
 /* catalogue/prune.h - deletes outdated backups, for schedules and for decant backups prune. */
 #pragma once
 
-#include "catalogue/outdated.h"
+#include "catalogue/retention_decision.h"
 
 /* The decision for a backup, made just before it is visited. */
 enum dc_prune_turn { DC_PRUNE_KEEP, DC_PRUNE_NEEDED, DC_PRUNE_DELETE };

@@ -27,7 +27,7 @@ int dc_csi_check_detached(const struct dc_csi_driver *d, const char *id, struct 
 int dc_csi_attached_nodes(const struct dc_csi_driver *d, const char *id, size_t *n, char ***ret,
                           struct dc_err *err);
 
-/* network_disk.c */
+/* cloud_disk_emulation.c */
 /*
  * Returns the Unix time in ms at which a delay starting at this moment ends, or 0 if it is not
  * configured.

@@ -5,7 +5,7 @@
 
 #include "csi/request.h"
 #include "csi/service/service.h"
-#include "csi/stage/habits.h"
+#include "csi/stage/emulated_quirks.h"
 #include "csi/stage/stage.h"
 #include "csi/system/filesystem.h"
 #include "decant/log.h"

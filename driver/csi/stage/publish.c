@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/text/buf.h"
-#include "csi/stage/habits.h"
+#include "csi/stage/emulated_quirks.h"
 #include "csi/stage/stage.h"
 #include "csi/stage/volume_session.h"
 #include "csi/system/loop_device.h"

@@ -6,7 +6,7 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 
-#include "csi/stage/habits.h"
+#include "csi/stage/emulated_quirks.h"
 #include "csi/stage/prepare_fs.h"
 #include "csi/stage/stage.h"
 #include "csi/stage/volume_session.h"

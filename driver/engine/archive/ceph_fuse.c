@@ -11,9 +11,9 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include "archive/attribute.h"
 #include "archive/entry_path.h"
-#include "base/system/broker.h"
+#include "archive/xattrs.h"
+#include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
 
 /*

@@ -12,7 +12,7 @@
 #pragma once
 #include <stddef.h>
 
-#include "archive/confined_tree.h"
+#include "archive/safe_paths.h"
 
 /*
  * A file's capability is released after this many further files. By then file_readback.c has

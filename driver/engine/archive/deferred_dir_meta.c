@@ -6,7 +6,7 @@
  * Records are collected in memory. When that is full, they are sorted and spilled to a file as
  * one run. At the end the runs are merged.
  */
-#include "archive/meta.h"
+#include "archive/entry_metadata.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,8 +17,8 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include "archive/attribute.h"
 #include "archive/entry_path.h"
+#include "archive/xattrs.h"
 #include "base/system/files.h"
 #include "decant/cleanup.h"
 

@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "archive/confined_tree.h"
+#include "archive/safe_paths.h"
 
 struct file_readback;
 

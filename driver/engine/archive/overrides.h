@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* archive/overrides.h - applies the user's patterns, owner and permissions to an archive. */
 #pragma once
-#include "archive/confined_tree.h"
+#include "archive/safe_paths.h"
 #include "archive/untar_sink.h"
 
 struct archive_entry;

@@ -14,9 +14,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "archive/confined_tree.h"
 #include "archive/entry_path.h"
 #include "archive/pack_entry.h"
+#include "archive/safe_paths.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 

@@ -3,7 +3,7 @@
  * archive/pack.h - streams a directory tree as a tar archive that the archive sink can unpack.
  *
  * The archive has sparse files, directories, symlinks, hard links, device nodes and FIFOs, with
- * numeric owners, permissions, times, ACLs and the attributes that attribute.h allows. Sockets
+ * numeric owners, permissions, times, ACLs and the attributes that xattrs.h allows. Sockets
  * and an empty top-level lost+found are omitted, since they belong to their listener and to the
  * file system. The tree must not change meanwhile. A file that changes while it is read is
  * detected.

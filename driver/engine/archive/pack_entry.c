@@ -15,10 +15,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "archive/attribute.h"
-#include "archive/confined_tree.h"
+#include "archive/safe_paths.h"
+#include "archive/xattrs.h"
 #include "base/num.h"
-#include "base/system/broker.h"
+#include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
 
 /*

@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <sys/stat.h>
 
-#include "archive/left_out.h"
+#include "archive/omitted_items.h"
 #include "decant/err.h"
 
 /*

@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "archive/ceph_fuse.h"
+#include "archive/entry_metadata.h"
 #include "archive/entry_path.h"
 #include "archive/file_readback.h"
-#include "archive/meta.h"
 #include "archive/overrides.h"
 
 #include "base/err.h"

@@ -3,8 +3,8 @@
 #pragma once
 #include <stdint.h>
 
-#include "archive/confined_tree.h"
-#include "archive/meta.h"
+#include "archive/entry_metadata.h"
+#include "archive/safe_paths.h"
 #include "archive/untar_sink.h"
 
 /* Progress counters. Only the unpacking thread writes them, but any thread may read them. */

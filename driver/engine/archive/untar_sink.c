@@ -13,7 +13,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "archive/confined_tree.h"
+#include "archive/safe_paths.h"
 #include "archive/unpack.h"
 #include "base/num.h"
 #include "base/system/thread.h"

@@ -8,7 +8,7 @@
 
 #include <bzlib.h>
 
-#include "base/advice.h"
+#include "base/error_advice.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "decode/codec.h"

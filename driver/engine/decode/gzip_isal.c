@@ -11,7 +11,7 @@
 
 #include <isa-l/igzip_lib.h>
 
-#include "base/advice.h"
+#include "base/error_advice.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "decode/codec.h"

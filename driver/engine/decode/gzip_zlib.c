@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <zlib.h>
 
-#include "base/advice.h"
+#include "base/error_advice.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "decode/codec.h"

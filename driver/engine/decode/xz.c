@@ -12,7 +12,7 @@
 
 #include <lzma.h>
 
-#include "base/advice.h"
+#include "base/error_advice.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "decode/codec.h"

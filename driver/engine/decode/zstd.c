@@ -6,7 +6,7 @@
 #include <zstd.h>
 #include <zstd_errors.h>
 
-#include "base/advice.h"
+#include "base/error_advice.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "decode/codec.h"

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(files CONVERSION
-    SOURCES download.c file_digest.c file_list.c file_writer.c files_fill.c files_probe.c layer_entries.c layer_merge.c layer_probe.c
-        layer_unpack.c list_artifact.c list_bucket.c list_hub.c list_web.c lister.c listing.c md5_backlog.c name_conflicts.c page_drop.c resume_point.c
-        name_tree.c single_file.c staging.c s3_checksum.c unzip.c
+    SOURCES download.c file_digest.c file_list.c file_writer.c files_fill.c files_probe.c
+        layer_entries.c layer_merge.c layer_probe.c layer_unpack.c list_artifact.c list_bucket.c
+        list_hub.c list_web.c lister.c listing.c md5_backlog.c name_conflicts.c name_tree.c
+        page_cache_eviction.c resume_point.c s3_checksum.c single_file_tar.c staging.c unzip.c
     LINK decant_source decant_decode decant_archive decant_wrapper)
 target_include_directories(decant_files SYSTEM PRIVATE ${XXHASH_INCLUDE_DIRS})

@@ -15,8 +15,8 @@
 #include "base/text/text.h"
 #include "base/time/clock.h"
 #include "files/s3_checksum.h"
+#include "net/connection_tuner.h"
 #include "net/http.h"
-#include "net/width.h"
 
 #define BUFFER_BYTES (256 * DC_KIB)
 /* Split each file into few ranges, because hubs rate-limit requests. */

@@ -6,7 +6,7 @@
 #pragma once
 #include "base/crypto/crc.h"
 #include "files/file_list.h"
-#include "files/single_file.h"
+#include "files/single_file_tar.h"
 
 /* The parts of a multipart object, whose checksum is computed from the parts' checksums. */
 struct file_parts {

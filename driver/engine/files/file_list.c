@@ -9,9 +9,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "archive/confined_tree.h"
 #include "archive/entry_path.h"
 #include "archive/patterns.h"
+#include "archive/safe_paths.h"
 #include "base/num.h"
 #include "base/system/files.h"
 #include "base/text/text.h"

@@ -10,12 +10,12 @@
 #pragma once
 #include <sys/types.h>
 
-#include "archive/confined_tree.h"
+#include "archive/safe_paths.h"
 #include "base/system/thread.h"
 #include "decant/loop.h"
 #include "files/file_digest.h"
 #include "files/md5_backlog.h"
-#include "files/page_drop.h"
+#include "files/page_cache_eviction.h"
 
 struct file_meta {
     uid_t uid; /* -1 leaves the owner unchanged. */

@@ -34,8 +34,8 @@
 #include "files/download.h"
 #include "files/layer_unpack.h"
 #include "files/listing.h"
+#include "net/connection_tuner.h"
 #include "net/http.h"
-#include "net/width.h"
 
 #define CHECKPOINT_NS    DC_NS_PER_S
 #define CHECKPOINT_BYTES (16 * DC_MIB)

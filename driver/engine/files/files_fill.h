@@ -9,7 +9,7 @@
  *   listing.c: selects the lister and checks the source's version
  *   file_digest.c, s3_checksum.c: compute checksums, and query them from S3
  *   resume_point.c: the journal
- *   page_drop.c, file_writer.c: page cache eviction and the writer threads
+ *   page_cache_eviction.c, file_writer.c: page cache eviction and the writer threads
  *   layer_entries.c, layer_merge.c: filter a tar layer and apply it to the tree
  *   staging.c: the staging directory in the target
  *   download.c, layer_unpack.c: download files, and unpack one layer

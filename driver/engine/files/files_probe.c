@@ -11,7 +11,7 @@
 #include "files/layer_probe.h"
 #include "files/listing.h"
 #include "files/name_conflicts.h"
-#include "location/specs.h"
+#include "location/spec_fields.h"
 #include "net/http.h"
 
 struct dc_files_probe {

@@ -11,7 +11,7 @@
  * name replaces it.
  */
 #pragma once
-#include "archive/confined_tree.h"
+#include "archive/safe_paths.h"
 #include "files/file_list.h"
 
 struct tree_size {

@@ -9,7 +9,7 @@
  * contain full paths, so the annotation is only descriptive.
  *
  * Instead of listing pages, this lister fetches the start and end of each uncompressed tar, to
- * see whether it holds a single file (files/single_file.h).
+ * see whether it holds a single file (files/single_file_tar.h).
  */
 #include <stdio.h>
 #include <string.h>

@@ -21,7 +21,7 @@
 #include "decant/err.h"
 #include "files/file_digest.h"
 #include "files/lister.h"
-#include "location/fields.h"
+#include "location/struct_fields.h"
 #include "net/http.h"
 #include "store/object.h"
 #include "store/store.h"

@@ -7,7 +7,7 @@
  */
 #pragma once
 #include "files/file_list.h"
-#include "files/single_file.h"
+#include "files/single_file_tar.h"
 #include "registry/reference.h"
 #include "source/source.h"
 

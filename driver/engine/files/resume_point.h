@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "base/crypto/digest.h"
-#include "net/width.h"
+#include "net/connection_tuner.h"
 
 #define FILES_CONNECTIONS_MAX DC_WIDTH_MOST
 #define FILES_OPEN_MAX        (FILES_CONNECTIONS_MAX + 4)

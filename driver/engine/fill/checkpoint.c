@@ -10,9 +10,9 @@
  * byte, even inside a granule. Other sources are read again for the digest, and the checksum of
  * the skipped data must equal the one in the journal.
  *
- * The target is identified by sampled sectors (fill/samples.h). If they match, the fill resumes
- * even under a new device number. Samples miss small modifications, so a target that no agent
- * has reserved for the fill is also read back at the end.
+ * The target is identified by sampled sectors (fill/target_samples.h). If they match, the fill
+ * resumes even under a new device number. Samples miss small modifications, so a target that no
+ * agent has reserved for the fill is also read back at the end.
  */
 
 #include <inttypes.h>

@@ -24,11 +24,11 @@
 #include <string.h>
 
 #include "archive/untar_sink.h"
-#include "base/advice.h"
 #include "base/crypto/digest.h"
 #include "base/err.h"
+#include "base/error_advice.h"
 #include "base/num.h"
-#include "base/program/widen.h"
+#include "base/program/struct_compat.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
@@ -36,7 +36,7 @@
 #include "fill/state.h"
 #include "fill/steps.h"
 #include "filter/filter.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 
 /* --- Progress reports --- */
 

@@ -10,7 +10,7 @@
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "format/image_format.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 
 static int target_check(const struct dc_fill_spec *spec, struct dc_err *err)
 {

@@ -3,8 +3,8 @@
 #pragma once
 #include "base/crypto/digest.h"
 #include "decant/fill.h"
-#include "location/fields.h"
-#include "location/specs.h"
+#include "location/spec_fields.h"
+#include "location/struct_fields.h"
 
 /* Default for temporary files: on disk, whereas /tmp may be in memory. */
 #define FILL_SPILL_DIR "/var/tmp"

@@ -11,7 +11,7 @@
 #include "fill/state.h"
 #include "filter/filter.h"
 #include "format/image_load.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 
 #define MAP_MEMORY  (16 * DC_MIB)
 #define HASH_MEMORY (4 * DC_MIB)

@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "base/system/broker.h"
 #include "base/system/files.h"
+#include "base/system/sandbox_broker.h"
 #include "base/text/buf.h"
 #include "base/text/json.h"
 

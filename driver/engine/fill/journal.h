@@ -13,9 +13,9 @@
 #include "base/crypto/digest.h"
 #include "decant/err.h"
 #include "decant/source.h"
-#include "fill/samples.h"
+#include "fill/target_samples.h"
 #include "sink/content_checksum.h"
-#include "source/version.h"
+#include "source/http/file_version.h"
 
 struct journal {
     char source[DC_SHA256_HEX];       /* Hash of the URL or path. */

@@ -9,7 +9,7 @@
 
 #include "archive/untar_sink.h"
 #include "base/num.h"
-#include "base/system/broker.h"
+#include "base/system/sandbox_broker.h"
 #include "base/time/clock.h"
 #include "files/files_fill.h"
 #include "files/unzip.h"

@@ -13,15 +13,15 @@
 #include "base/text/text.h"
 #include "decant/cleanup.h"
 #include "decode/decode.h"
-#include "fill/archive_extents.h"
-#include "fill/descriptor.h"
+#include "fill/vmdk_archive.h"
+#include "fill/vmdk_pipeline.h"
 #include "filter/filter.h"
 #include "format/format.h"
 #include "format/image_format.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 #include "registry/disk_name.h"
-#include "source/extents.h"
-#include "wrapper/wrapper.h"
+#include "source/vmdk_extents.h"
+#include "wrapper/disk_in_archive.h"
 
 /* --- The disk in a tar, OVA or zip --- */
 

@@ -8,9 +8,9 @@
 #include "decode/decode.h"
 #include "format/image_format.h"
 #include "format/vmdk_descriptor.h"
-#include "location/specs.h"
+#include "location/spec_fields.h"
 #include "source/source.h"
-#include "wrapper/wrapper.h"
+#include "wrapper/disk_in_archive.h"
 
 /*
  * Default limit for a decoder's window. xz -9 needs 65 MiB, and zstd --ultra -22 or --long=27
@@ -31,7 +31,7 @@ enum pipeline_want {
     PIPELINE_ARCHIVE, /* An archive to unpack into a directory. */
 };
 
-/* State for a VMDK image in several files. See fill/descriptor.h. */
+/* State for a VMDK image in several files. See fill/vmdk_pipeline.h. */
 struct pipeline_extents {
     enum {
         EXTENTS_NONE,

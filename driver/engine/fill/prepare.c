@@ -13,7 +13,7 @@
 #include "fill/readers.h"
 #include "fill/state.h"
 #include "fill/steps.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 
 /*
  * Fails early if the user gave the checksum of the VMDK descriptor, which verifies none of the

@@ -9,14 +9,14 @@
 
 #include "base/err.h"
 #include "base/num.h"
-#include "base/program/widen.h"
+#include "base/program/struct_compat.h"
 #include "decant/cleanup.h"
 #include "files/files_probe.h"
 #include "fill/pipeline.h"
 #include "format/format.h"
 #include "format/image_load.h"
-#include "location/kinds.h"
-#include "location/specs.h"
+#include "location/source_kinds.h"
+#include "location/spec_fields.h"
 #include "net/loop.h"
 
 /* --- Detecting truncated images from their tables --- */

@@ -8,7 +8,7 @@
 #include "decant/cleanup.h"
 #include "fill/pipeline.h"
 #include "fill/state.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 
 void fill_wake(struct dc_fill *f)
 {

@@ -5,8 +5,8 @@
 
 #include "fill/pipeline.h"
 #include "filter/chunk_hashes.h"
-#include "net/width.h"
-#include "source/ahead.h"
+#include "net/connection_tuner.h"
+#include "source/http/parallel_ranges.h"
 
 struct dc_fill;
 

@@ -20,7 +20,7 @@
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "fill/state.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 
 /* A follower must be this far ahead for a change of leader to pay off. */
 #define TAKE_OVER_LEAST (8 * DC_MIB)

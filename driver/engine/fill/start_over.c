@@ -11,9 +11,9 @@
  */
 #include "base/err.h"
 #include "decant/log.h"
-#include "fill/archive_extents.h"
 #include "fill/state.h"
 #include "fill/steps.h"
+#include "fill/vmdk_archive.h"
 
 /*
  * Returns true if the error may come from combining responses of different file versions, which

@@ -2,10 +2,10 @@
 /*
  * fill/state.h - the state of a fill. Each file listed here calls only those above it:
  *
- *   written_map.c, samples.c, journal.c: record what has been written
+ *   written_map.c, target_samples.c, journal.c: record what has been written
  *   catchup_map.c: ranges that a follower has missed
  *   deferred_zeros.c: holes to zero after the download
- *   archive_extents.c, descriptor.c: multi-file VMDK images
+ *   vmdk_archive.c, vmdk_pipeline.c: multi-file VMDK images
  *   pipeline.c: the stages of one reader
  *   fill_spec.c: validates the spec
  *   readers.c: the memory budget, opening and closing readers

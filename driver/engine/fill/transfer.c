@@ -16,7 +16,7 @@
 #include "fill/state.h"
 #include "fill/steps.h"
 #include "format/format.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 
 enum {
     SPANS_A_TURN = 64, /* Yield to other fills on the event loop after this many spans. */

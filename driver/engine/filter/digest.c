@@ -13,8 +13,8 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "filter/digest_thread.h"
-#include "filter/early_reads.h"
 #include "filter/filter.h"
+#include "filter/reread_check.h"
 
 /* One buffer being filled, one being hashed and one waiting for delivery. */
 enum { OWN_KEEPS = 3 };

@@ -6,10 +6,10 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/advice.h"
 #include "base/err.h"
+#include "base/error_advice.h"
 #include "base/num.h"
-#include "base/text/plain_text.h"
+#include "base/text/normalize_text.h"
 #include "decode/decode.h"
 #include "format/format.h"
 #include "format/image_format.h"

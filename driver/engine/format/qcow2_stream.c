@@ -21,8 +21,8 @@
 #include <unistd.h>
 
 #include "base/num.h"
-#include "base/system/broker.h"
 #include "base/system/files.h"
+#include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
 #include "decant/stage.h"
 #include "decode/block_decoder.h"

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/advice.h"
+#include "base/error_advice.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "format/format.h"

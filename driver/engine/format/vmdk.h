@@ -76,8 +76,8 @@ int dc_vmdk_extent_parse(const void *head, size_t len, uint64_t file_bytes, uint
 void dc_vmdk_head_make(const struct dc_vmdk_header *h, struct dc_image_head *ret);
 /*
  * Builds the generic image header for a multi-file VMDK, whose files are concatenated by
- * source/extents.h. `layout` must outlive the header and its copies. Such an image cannot be
- * streamed.
+ * source/vmdk_extents.h. `layout` must outlive the header and its copies. Such an image cannot
+ * be streamed.
  */
 struct dc_vmdk_layout;
 void dc_vmdk_head_join(const struct dc_vmdk_layout *layout, struct dc_image_head *ret);

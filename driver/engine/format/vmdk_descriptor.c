@@ -14,7 +14,7 @@
 
 #include "base/num.h"
 #include "base/text/buf.h"
-#include "base/text/plain_text.h"
+#include "base/text/normalize_text.h"
 #include "base/text/text.h"
 
 #define SIGNATURE "# Disk DescriptorFile"

@@ -43,7 +43,7 @@ struct dc_vmdk_extent {
     /* The file's offset within the concatenated extents, and its size. */
     uint64_t file_off, file_bytes;
     char validator[256];
-    char validators[320]; /* ETag and date. See source/version.h. */
+    char validators[320]; /* ETag and date. See source/http/file_version.h. */
     bool seekable;
     struct dc_vmdk_header header; /* For DC_EXTENT_SPARSE. */
 };

@@ -5,7 +5,7 @@
 #include <stdatomic.h>
 
 #include "base/num.h"
-#include "base/system/broker.h"
+#include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
 

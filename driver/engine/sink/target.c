@@ -18,9 +18,9 @@
 #include <sys/vfs.h>
 
 #include "base/num.h"
-#include "base/system/broker.h"
 #include "base/system/file_system.h"
 #include "base/system/files.h"
+#include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
 #include "decant/fill.h"
 #include "sink/io_request.h"

@@ -19,11 +19,11 @@
 #include <unistd.h>
 
 #include "base/num.h"
-#include "base/system/broker.h"
 #include "base/system/files.h"
+#include "base/system/sandbox_broker.h"
 #include "base/text/text.h"
 #include "decant/cleanup.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 #include "source/source.h"
 
 /* --- Finding holes in sparse files --- */

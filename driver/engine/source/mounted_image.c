@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/system/broker.h"
+#include "base/system/sandbox_broker.h"
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "registry/reference.h"

@@ -17,8 +17,8 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
-#include "net/call.h"
 #include "net/http.h"
+#include "net/retrying_call.h"
 #include "source/nbd_requests.h"
 
 static void nbd_wake(struct source_nbd *s)

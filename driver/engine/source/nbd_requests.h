@@ -8,8 +8,8 @@
 
 #include "base/num.h"
 #include "location/nbd_url.h"
-#include "location/specs.h"
-#include "net/address.h"
+#include "location/spec_fields.h"
+#include "net/address_policy.h"
 #include "net/loop.h"
 #include "source/source.h"
 

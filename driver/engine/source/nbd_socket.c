@@ -21,9 +21,9 @@
 #include <sys/un.h>
 
 #include "base/num.h"
-#include "base/system/broker.h"
+#include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
-#include "location/specs.h"
+#include "location/spec_fields.h"
 #include "net/service_name.h"
 #include "net/tls_pipe.h"
 

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "base/num.h"
-#include "base/system/broker.h"
 #include "base/system/files.h"
+#include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
 #include "decode/decode.h"
 #include "decode/tar_reader.h"

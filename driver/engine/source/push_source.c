@@ -18,11 +18,11 @@
 #include <time.h>
 
 #include "base/num.h"
-#include "base/system/broker.h"
+#include "base/system/sandbox_broker.h"
 #include "base/system/thread.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 #include "net/wakeup.h"
 #include "source/receive_buffer.h"
 #include "source/source.h"

@@ -18,8 +18,8 @@
 
 #include "base/num.h"
 #include "decant/cleanup.h"
-#include "location/kinds.h"
-#include "location/specs.h"
+#include "location/source_kinds.h"
+#include "location/spec_fields.h"
 #include "registry/client.h"
 #include "registry/manifest.h"
 #include "source/disk_search.h"

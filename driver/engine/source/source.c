@@ -4,7 +4,7 @@
 
 #include "base/num.h"
 #include "chain/names.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 #include "source/decrypt.h"
 
 static const struct {

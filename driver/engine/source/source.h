@@ -12,7 +12,7 @@
 #include "base/time/backoff.h"
 #include "decant/source.h"
 #include "decant/stage.h"
-#include "source/version.h"
+#include "source/http/file_version.h"
 
 /* Smaller holes are read as data, because skipping them is not worth an extra request. */
 #define SOURCE_HOLE_MIN (64 * 1024ull)
@@ -41,7 +41,10 @@ enum dc_other_tag {
 /* How an HTTP source may use range requests. */
 enum dc_range_policy {
     DC_RANGES_TRUSTED, /* Every seek sends a range request. */
-    /* Test ranges first, and keep a paused response as a fallback (source/http_standby.h). */
+    /*
+     * Test ranges first, and keep a paused response as a fallback
+     * (source/http/standby_response.h).
+     */
     DC_RANGES_TESTED,
     DC_RANGES_TO_RESUME, /* Only to resume a broken download. Seeking is disabled. */
     DC_RANGES_NEVER,     /* A broken download restarts at byte 0. */
@@ -73,7 +76,7 @@ struct dc_source {
     bool whole_only;
     bool failed_at_range;        /* A range request failed, so a plain GET may succeed. */
     enum dc_other_tag other_tag; /* Set by the caller. */
-    size_t head_cache_bytes; /* Set by the caller: size limit for source/http_head_cache.h. */
+    size_t head_cache_bytes; /* Set by the caller: size limit for source/http/head_cache.h. */
     /* Set by the caller once it has read the image's tables and will rarely seek back. */
     bool reads_forward;
     bool mirror; /* `info.validator` is one mirror's ETag, which other mirrors may not share. */
@@ -121,7 +124,10 @@ struct dc_source_options {
     unsigned keeps;
     /* Shared HTTP client that outlives the source, or NULL for a private one. */
     struct dc_http *http;
-    /* Enables parallel range requests (source/ahead.h). Requires `http`. May be NULL. */
+    /*
+     * Enables parallel range requests (source/http/parallel_ranges.h). Requires `http`. May be
+     * NULL.
+     */
     struct dc_source_ahead *ahead;
     unsigned max_tries;        /* Maximum consecutive retries without progress. */
     struct dc_backoff backoff; /* Delay between retries. */
@@ -170,9 +176,9 @@ void dc_source_options_default(struct dc_source_options *ret);
  * inside a pull.
  *
  * A seekable source accepts any offset up to `served_bytes`. An HTTP source is seekable if the
- * server supports ranges and sends a strong validator (see source/http.c). It can also seek
- * before its first response, and can always seek to 0. Sources that share `options->http` must
- * have the same `allow`, `deny` and `bytes_per_s`.
+ * server supports ranges and sends a strong validator (see source/http/http.c). It can also
+ * seek before its first response, and can always seek to 0. Sources that share `options->http`
+ * must have the same `allow`, `deny` and `bytes_per_s`.
  *
  * Pulls fail with:
  *   DC_NOT_FOUND, DC_DENIED, DC_BAD_INPUT

@@ -2,7 +2,7 @@
 /* wrapper/ova.c - reads an OVA's descriptor and manifest while the archive is scanned. */
 #include "wrapper/ova.h"
 #include "base/num.h"
-#include "base/text/plain_text.h"
+#include "base/text/normalize_text.h"
 
 #include <stdio.h>
 #include <stdlib.h>

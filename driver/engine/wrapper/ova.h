@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "wrapper/reader.h"
-#include "wrapper/wrapper.h"
+#include "wrapper/archive_reader.h"
+#include "wrapper/disk_in_archive.h"
 #include "xml/xml.h"
 
 #define OVA_DISKS_MOST 64 /* Further disks are ignored. Two already force the user to choose. */

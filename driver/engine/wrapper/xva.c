@@ -15,7 +15,7 @@
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "source/source.h"
-#include "wrapper/choice.h"
+#include "wrapper/disk_selection.h"
 #include "xml/xml.h"
 
 #define XXH_INLINE_ALL

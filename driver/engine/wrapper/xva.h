@@ -13,7 +13,7 @@
  * export.ml in xapi-project/xen-api.
  */
 #pragma once
-#include "wrapper/files.h"
+#include "wrapper/member_iterator.h"
 
 struct xva;
 

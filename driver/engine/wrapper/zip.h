@@ -7,7 +7,7 @@
 
 #include "decant/err.h"
 #include "decode/tar_reader.h"
-#include "wrapper/reader.h"
+#include "wrapper/archive_reader.h"
 
 /* --- Headers (APPNOTE 4.3) --- */
 

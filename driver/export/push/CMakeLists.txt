@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(push CONVERSION
-    SOURCES bucket.c disk_file.c earlier_chain.c folder.c lock.c mark.c object.c own_versions.c
-        owner.c part_reader.c registry.c registry_call.c sealed_file.c standalone.c task.c
-        unfinished.c written.c
-    LINK decant_net decant_registry decant_store decant_chain decant_confine)
+    SOURCES base_backup.c bucket.c directory_ownership.c disk_file.c encrypted_stream.c object.c
+        object_lock.c owned_versions.c owner_marker.c part_reader.c registry.c registry_call.c
+        resumable_upload.c sandboxed_push.c standalone.c store_directory.c write_and_verify.c
+    LINK decant_net decant_registry decant_store decant_chain decant_sandbox)

@@ -23,25 +23,25 @@
 #include "chain/index.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
-#include "net/width.h"
+#include "net/connection_tuner.h"
+#include "push/base_backup.h"
 #include "push/disk_file.h"
-#include "push/earlier_chain.h"
-#include "push/folder.h"
-#include "push/lock.h"
+#include "push/encrypted_stream.h"
+#include "push/object_lock.h"
 #include "push/part_reader.h"
 #include "push/push.h"
-#include "push/sealed_file.h"
+#include "push/resumable_upload.h"
 #include "push/standalone.h"
-#include "push/unfinished.h"
-#include "push/written.h"
+#include "push/store_directory.h"
+#include "push/write_and_verify.h"
 
 /*
  * Streams the blocks of a compressed disk that the backup chain does not have yet.
  *
  * A block is one compressed piece, or several if the index would otherwise be too long. It is
  * unchanged if its checksum matches the index entry at the same position or, for a file tree
- * (see export/tree_cuts.h), at any position. The index is updated along the way, and finally
- * describes this disk.
+ * (see export/tar_block_boundaries.h), at any position. The index is updated along the way, and
+ * finally describes this disk.
  *
  * A changed block is compressed a second time, so that no block has to be held in memory.
  */

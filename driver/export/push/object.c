@@ -9,9 +9,9 @@
 #include "age/age.h"
 #include "age/header.h"
 #include "base/num.h"
-#include "push/folder.h"
-#include "push/lock.h"
-#include "push/written.h"
+#include "push/object_lock.h"
+#include "push/store_directory.h"
+#include "push/write_and_verify.h"
 
 /*
  * Copies data to *ret, encrypting it if there is a key. The caller frees *ret, even after a

@@ -4,7 +4,7 @@
 #include "base/crypto/digest.h"
 #include "base/text/buf.h"
 #include "decant/err.h"
-#include "push/owner.h"
+#include "push/directory_ownership.h"
 #include "store/object.h"
 #include "store/store.h"
 
@@ -37,7 +37,10 @@ int dc_push_load(const struct dc_push_object *o, struct dc_buf *ret, struct dc_e
  */
 int dc_push_remove_folder(const struct dc_push_object *o, unsigned *ret, struct dc_err *err);
 
-/* For these functions, the object is the directory's ownership marker. See push/owner.h. */
+/*
+ * For these functions, the object is the directory's ownership marker. See
+ * push/directory_ownership.h.
+ */
 int dc_push_reserve_folder(const struct dc_push_object *o, const struct dc_reservation *wanted,
                            struct dc_folder_owner *ret, struct dc_err *err);
 int dc_push_remove_backup(const struct dc_push_object *o, const struct dc_removal *wanted,

@@ -11,8 +11,8 @@
 
 #include "base/num.h"
 #include "decant/cleanup.h"
+#include "net/connection_tuner.h"
 #include "net/wakeup.h"
-#include "net/width.h"
 
 #define STEP ((size_t)DC_MIB) /* Bytes per read. */
 

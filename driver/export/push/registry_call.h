@@ -3,14 +3,14 @@
  * push/registry_call.h - sequential, authenticated requests for pushing to one registry
  * repository.
  *
- * The registry's challenge selects the authentication scheme (see registry/login.h). Tokens are
- * renewed shortly before they expire.
+ * The registry's challenge selects the authentication scheme (see registry/auth_challenge.h).
+ * Tokens are renewed shortly before they expire.
  */
 #pragma once
 #include "decant/source.h"
-#include "net/call.h"
+#include "net/retrying_call.h"
 #include "net/url.h"
-#include "registry/login.h"
+#include "registry/auth_challenge.h"
 #include "registry/reference.h"
 
 struct dc_registry_target {

@@ -11,8 +11,8 @@
 #include "base/time/clock.h"
 #include "chain/backup_names.h"
 #include "decant/cleanup.h"
-#include "push/mark.h"
-#include "push/written.h"
+#include "push/owner_marker.h"
+#include "push/write_and_verify.h"
 
 #define NAME_SIZE (DC_CHAIN_NAME + 32)
 

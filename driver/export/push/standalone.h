@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "push/folder.h"
+#include "push/store_directory.h"
 
 /* Marker key whose value is "files" or "disk". */
 #define DC_MARK_CONTENT "\ncontent "

@@ -15,13 +15,13 @@
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "decant/log.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 #include "node/agent.h"
 #include "node/export/export.h"
 #include "node/tasks/tasks.h"
 #include "node/volume.h"
 #include "push/push.h"
-#include "push/task.h"
+#include "push/sandboxed_push.h"
 
 /* Concurrent pushes per agent, and buffer memory per push. Agents have little memory. */
 #define PUSHES_MAX 2u

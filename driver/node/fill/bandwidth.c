@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* node/fill/bandwidth.c - divides the bandwidth and the connections of the agent. */
 #include "base/num.h"
-#include "net/width.h"
+#include "net/connection_tuner.h"
 #include "node/fill/fill.h"
 
 /*

@@ -11,11 +11,11 @@
 
 #include "base/crypto/checksum_list.h"
 #include "base/system/thread.h"
-#include "confine/confine.h"
 #include "decant/err.h"
 #include "decant/fill.h"
 #include "decant/source.h"
 #include "net/loop.h"
+#include "sandbox/sandbox.h"
 
 /* --- loop_threads.c: the event loop threads that run fills --- */
 

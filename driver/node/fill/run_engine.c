@@ -4,7 +4,7 @@
  * limits and cancellation.
  */
 #include "node/fill/run_engine.h"
-#include "net/width.h"
+#include "net/connection_tuner.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -12,7 +12,7 @@
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "decant/log.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 #include "source/source.h"
 
 #define SHARE_MS 200u

@@ -12,7 +12,7 @@
 
 #include "base/system/files.h"
 #include "files/files_fill.h"
-#include "node/fill/filled_record.h"
+#include "node/fill/completion_record.h"
 
 static bool is_cancelled(void *job)
 {

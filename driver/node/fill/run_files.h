@@ -4,8 +4,8 @@
  * journals are in the volume.
  */
 #pragma once
-#include "node/fill/folders.h"
-#include "node/fill/work_folder.h"
+#include "node/fill/multiple_sources.h"
+#include "node/fill/work_directory.h"
 #include "node/jobs/table.h"
 
 struct dc_files_run {

@@ -4,7 +4,7 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 #include "node/jobs/table.h"
 
 #define LOOK_MS 200u

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* node/fill/run_probe.h - probes a source on an event loop and waits for the result. */
 #pragma once
-#include "confine/confine.h"
 #include "fill/probe.h"
 #include "node/agent.h"
 #include "node/fill/fill.h"
+#include "sandbox/sandbox.h"
 
 struct dc_probe_run {
     /* Inputs, set by the caller. All other fields start as zero. */

@@ -8,8 +8,8 @@
 #include "base/crypto/digest.h"
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
-#include "location/fields.h"
-#include "location/specs.h"
+#include "location/spec_fields.h"
+#include "location/struct_fields.h"
 #include "node/fill/fill.h"
 
 struct dc_shared_download {

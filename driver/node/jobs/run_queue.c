@@ -6,8 +6,8 @@
  * namespace. The lowest round runs first, so a namespace with one fill does not wait behind all
  * fills of another.
  *
- * A fill also needs memory (see node/jobs/budget.h). Smaller fills do not overtake one that
- * waits for memory, which would starve it, but the first fill of another namespace may.
+ * A fill also needs memory (see node/jobs/memory_budget.h). Smaller fills do not overtake one
+ * that waits for memory, which would starve it, but the first fill of another namespace may.
  *
  * Queued fills have no thread. After cancelling one or ending a running fill, call
  * dc_table_turn() and act on the result.
@@ -16,7 +16,7 @@
 
 #include <stdio.h>
 
-#include "base/fair.h"
+#include "base/fair_share.h"
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "node/jobs/table.h"

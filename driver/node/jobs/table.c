@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /* node/jobs/table.c - admits, fences, cancels and releases jobs. */
 #include "node/jobs/table.h"
-#include "net/temporary_login.h"
+#include "net/temporary_credentials.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/fair.h"
+#include "base/fair_share.h"
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"

@@ -11,10 +11,10 @@
 
 #include "base/crypto/digest.h"
 #include "base/system/thread.h"
-#include "base/volume/folder_name.h"
+#include "base/volume/directory_name.h"
 #include "base/volume/volume_content.h"
 #include "decant/fill.h"
-#include "node/jobs/budget.h"
+#include "node/jobs/memory_budget.h"
 #include "node/state/journal.h"
 #include "proto/decant.pb-c.h"
 

@@ -7,12 +7,12 @@
 
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 #include "node/jobs/table.h"
 #include "node/service/service.h"
 #include "node/volume.h"
 #include "rpc/fill_error.h"
-#include "rpc/released_export.h"
+#include "rpc/legacy_export.h"
 
 #define FILL_ID_IS "expected 1 to %d letters, digits, '-', '_' or '.', not first"
 

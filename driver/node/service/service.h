@@ -5,7 +5,7 @@
 
 /*
  * Returns the method table. The handlers below are in watch.c, probe.c, handovers.c and
- * objects.c.
+ * bucket_objects.c.
  */
 const struct dc_rpc_method *dc_node_methods(void);
 int dc_node_watch(void *service, struct dc_rpc_call *call, const ProtobufCMessage *msg,

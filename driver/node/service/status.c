@@ -14,8 +14,8 @@
 #include "decant/cleanup.h"
 #include "node/service/service.h"
 #include "rpc/fill_error.h"
+#include "rpc/legacy_export.h"
 #include "rpc/msg.h"
-#include "rpc/released_export.h"
 
 #define FILL(name)   DECANT__V1ALPHA1__FILL_PHASE__##name
 #define EXPORT(name) DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_##name

@@ -93,9 +93,9 @@ void dc_progress_forget(const char *dir, const char *fill_id);
 
 /* The file with an upload's size and first bytes. It is removed with the progress file. */
 #define DC_UPLOAD_SUFFIX ".upload"
-/* The completion record of a file import. See node/fill/filled_record.h. */
+/* The completion record of a file import. See node/fill/completion_record.h. */
 #define DC_FILLED_SUFFIX ".filled"
-/* The list of names that a fill moved into its volume. See node/fill/work_folder.h. */
+/* The list of names that a fill moved into its volume. See node/fill/work_directory.h. */
 #define DC_NAMES_SUFFIX ".names"
 
 #define DC_PROGRESS_DAYS 7u

@@ -6,7 +6,7 @@
 
 #include "base/text/secret_text.h"
 #include "catalogue/adoption.h"
-#include "catalogue/choice.h"
+#include "catalogue/choose_backup.h"
 #include "node/tasks/tasks.h"
 #include "rpc/msg.h"
 

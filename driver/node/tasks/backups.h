@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
- * node/tasks/backups.h - handlers for the RPCs that work on all backups at one URL. objects.c
- * dispatches to them.
+ * node/tasks/backups.h - handlers for the RPCs that work on all backups at one URL.
+ * bucket_objects.c dispatches to them.
  */
 #pragma once
 
 #include "base/text/json.h"
-#include "catalogue/outdated.h"
+#include "catalogue/retention_decision.h"
 #include "push/object.h"
 
 /* sync_backups.c */

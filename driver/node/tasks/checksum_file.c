@@ -8,7 +8,7 @@
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "decant/loop.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 #include "net/url.h"
 #include "node/tasks/tasks.h"
 #include "source/source.h"

@@ -5,8 +5,8 @@
  */
 #include <stdio.h>
 
-#include "confine/confine.h"
 #include "node/tasks/tasks.h"
+#include "sandbox/sandbox.h"
 
 int main(int argc, char **argv)
 {

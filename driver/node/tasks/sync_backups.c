@@ -15,7 +15,7 @@
 #include "base/num.h"
 #include "catalogue/adoption.h"
 #include "catalogue/prune.h"
-#include "catalogue/summary.h"
+#include "catalogue/read_cache.h"
 #include "chain/backup_names.h"
 #include "node/tasks/backups.h"
 #include "node/tasks/tasks.h"

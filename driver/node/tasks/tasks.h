@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * node/tasks/tasks.h - sandboxed tasks, other than fills, that contact users' servers. See
- * confine/task.h.
+ * sandbox/task.h.
  */
 #pragma once
 #include "proto/decant.pb-c.h"
 
 #include "base/crypto/digest.h"
-#include "confine/task.h"
+#include "sandbox/task.h"
 #include "store/store.h"
 
 /* The NULL-terminated task list to pass to dc_confined_main(). */
@@ -36,7 +36,7 @@ int dc_checksum_file_read(const struct dc_confine_options *options,
                           const struct dc_checksum_file *f, char ret[DC_DIGEST_TEXT],
                           struct dc_err *err);
 
-/* --- objects.c: StoreObject, ReserveFolder, RemoveBackup and other bucket RPCs --- */
+/* --- bucket_objects.c: StoreObject, ReserveFolder, RemoveBackup and other bucket RPCs --- */
 
 extern const struct dc_task dc_objects_task;
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/crypto/digest.h"
-#include "base/fair.h"
+#include "base/fair_share.h"
 #include "base/num.h"
 #include "base/time/clock.h"
 #include "node/upload/upload_priv.h"

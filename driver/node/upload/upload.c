@@ -9,8 +9,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/advice.h"
 #include "base/crypto/digest.h"
+#include "base/error_advice.h"
 #include "base/num.h"
 #include "base/system/files.h"
 #include "base/text/buf.h"

@@ -1,4 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(bucket CONVERSION
-    SOURCES client.c object_url.c refusal.c session.c token_exchange.c
+    SOURCES client.c error_response.c object_url.c session.c token_exchange.c
     LINK decant_net decant_xml)

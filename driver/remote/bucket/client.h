@@ -9,13 +9,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "bucket/error_response.h"
 #include "bucket/object_url.h"
-#include "bucket/refusal.h"
 #include "bucket/session.h"
 #include "decant/err.h"
 #include "decant/source.h"
 #include "net/http.h"
-#include "net/request.h"
+#include "net/http_internal.h"
 
 #define DC_BUCKET_ASK_CHECKSUM "x-amz-checksum-mode: ENABLED"
 

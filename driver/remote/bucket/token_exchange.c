@@ -16,7 +16,7 @@
 #include "base/text/json.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
-#include "bucket/refusal.h"
+#include "bucket/error_response.h"
 #include "decant/cleanup.h"
 #include "xml/xml.h"
 

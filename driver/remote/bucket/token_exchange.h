@@ -10,7 +10,7 @@
 #pragma once
 #include "bucket/object_url.h"
 #include "net/http.h"
-#include "net/temporary_login.h"
+#include "net/temporary_credentials.h"
 
 /*
  * Requested lifetime of the credentials. Every AWS role allows this, and it is Google's default

@@ -8,7 +8,7 @@
 
 #include "base/num.h"
 #include "decant/cleanup.h"
-#include "net/request.h"
+#include "net/http_internal.h"
 
 /* A socket that the loop watches for curl, until CURL_POLL_REMOVE. */
 struct http_socket {

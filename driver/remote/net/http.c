@@ -7,7 +7,7 @@
 
 #include "base/num.h"
 #include "decant/cleanup.h"
-#include "net/request.h"
+#include "net/http_internal.h"
 
 /* Checks per stall timeout, so a stall is detected within 1.25 times the timeout. */
 enum { LOOKS_PER_STALL = 4 };

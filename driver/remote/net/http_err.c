@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* net/http_err.c - maps curl error codes to error kinds and advice. */
-#include "net/request.h"
+#include "net/http_internal.h"
 
 #include <string.h>
 

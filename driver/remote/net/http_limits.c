@@ -3,9 +3,9 @@
 #include <sys/socket.h>
 
 #include "base/num.h"
-#include "base/system/broker.h"
+#include "base/system/sandbox_broker.h"
 #include "base/time/clock.h"
-#include "net/request.h"
+#include "net/http_internal.h"
 
 /* --- A token bucket --- */
 

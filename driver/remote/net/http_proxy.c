@@ -16,7 +16,7 @@
 #include "base/err.h"
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "net/request.h"
+#include "net/http_internal.h"
 
 enum {
     /* Keep this short, because nodes behind a proxy often cannot resolve external names. */

@@ -8,12 +8,12 @@
 #include <strings.h>
 
 #include "base/num.h"
-#include "base/system/broker.h"
+#include "base/system/sandbox_broker.h"
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
 #include "net/ca_bundle.h"
-#include "net/request.h"
-#include "net/temporary_login.h"
+#include "net/http_internal.h"
+#include "net/temporary_credentials.h"
 
 /* --- Detecting truncated TLS connections --- */
 

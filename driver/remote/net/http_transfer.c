@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "net/request.h"
+#include "net/http_internal.h"
 
 /*
  * The next functions cache a redirect's target, so that later requests go there directly.

@@ -14,9 +14,9 @@
 #include <string.h>
 
 #include "base/crypto/pem.h"
-#include "base/system/broker.h"
+#include "base/system/sandbox_broker.h"
 #include "net/ca_bundle.h"
-#include "net/request.h"
+#include "net/http_internal.h"
 
 bool http_has_openssl(void)
 {

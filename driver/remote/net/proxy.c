@@ -11,7 +11,7 @@
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "decant/cleanup.h"
-#include "net/address.h"
+#include "net/address_policy.h"
 
 #define HOST_MAX 256 /* DNS names have at most 253 characters. */
 

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "base/err.h"
-#include "base/system/broker.h"
+#include "base/system/sandbox_broker.h"
 #include "decant/cleanup.h"
 #include "net/ca_bundle.h"
 

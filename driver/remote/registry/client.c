@@ -15,9 +15,9 @@
 #include "base/text/buf.h"
 #include "base/text/pasted_key.h"
 #include "base/text/secret_text.h"
-#include "net/call.h"
+#include "net/retrying_call.h"
 #include "net/url.h"
-#include "registry/login.h"
+#include "registry/auth_challenge.h"
 #include "registry/manifest.h"
 
 enum {

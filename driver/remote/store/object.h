@@ -6,7 +6,7 @@
 
 #include "base/crypto/digest.h"
 #include "decant/err.h"
-#include "net/call.h"
+#include "net/retrying_call.h"
 
 /*
  * A URL query that selects an object's oldest version. Decant resolves it, because stores do

@@ -15,8 +15,8 @@
 #include "decant/err.h"
 #include "decant/source.h"
 #include "decant/stage.h"
-#include "net/call.h"
-#include "net/request.h"
+#include "net/http_internal.h"
+#include "net/retrying_call.h"
 #include "store/object.h"
 
 /*

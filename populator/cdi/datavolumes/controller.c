@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "datavolumes/cache.h"
+#include "datavolumes/cache_annotations.h"
 #include "datavolumes/observe.h"
 #include "datavolumes/static_volume.h"
 #include "runtime/frame/health.h"

@@ -7,7 +7,7 @@
  *     plan.c: decides the next action and the status
  *     failure.c: decides on retries, and words errors as CDI does
  *     objects.c: builds the source, the PVC and the status
- *     kept_claims.c: a second controller, which keeps PVCs when the CRD is deleted
+ *     pvc_protection.c: a second controller, which keeps PVCs when the CRD is deleted
  *
  * Neither controller has settings.
  */

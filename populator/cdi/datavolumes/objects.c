@@ -11,7 +11,7 @@
 #include "base/num.h"
 #include "profiles/profiles.h"
 #include "runtime/condition.h"
-#include "runtime/prune_marks.h"
+#include "runtime/gitops_markers.h"
 #include "runtime/source_version.h"
 
 json_t *dc_dv_given_source(const json_t *dv)

@@ -12,7 +12,7 @@
 #include "datavolumes/plan.h"
 #include "kube/patch.h"
 #include "kube/resource.h"
-#include "runtime/ignored.h"
+#include "runtime/ignored_settings.h"
 #include "spec/spec.h"
 
 /*
@@ -79,7 +79,7 @@ json_t *dc_dv_source_make(const json_t *dv, const struct dc_ds_ref *origin,
 json_t *dc_dv_claim_make(const json_t *dv, const struct dc_dv_defaults *defaults);
 
 /*
- * Return a merge patch that removes the GitOps tracking markers (runtime/prune_marks.h) that
+ * Return a merge patch that removes the GitOps tracking markers (runtime/gitops_markers.h) that
  * CDI and older releases copied to the PVC. NULL if it has none, or was not created for a
  * DataVolume and may have its own manifest.
  */
@@ -96,7 +96,7 @@ void dc_dv_list_ignored(const json_t *dv, const struct dc_dv_defaults *defaults,
 #define DC_DV_NOTE_ORPHAN DC_PREFIX "added-orphan"
 /*
  * Return a merge patch that adds our finalizer, or one that replaces it with "orphan" before
- * Decant is uninstalled; see kept_claims.c. NULL if out of memory.
+ * Decant is uninstalled; see pvc_protection.c. NULL if out of memory.
  */
 json_t *dc_dv_hold_make(const json_t *dv);
 json_t *dc_dv_leave_make(const json_t *dv);

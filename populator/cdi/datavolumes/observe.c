@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/num.h"
-#include "datavolumes/cache.h"
+#include "datavolumes/cache_annotations.h"
 #include "datavolumes/static_volume.h"
 #include "kube/patch.h"
 #include "profiles/profiles.h"
@@ -380,7 +380,10 @@ static void observe_origin(struct dc_view *v, const struct dc_ds_ref *ref,
     ret->files = mode && strcmp(mode, "Filesystem") == 0;
 }
 
-/* Take the default size from the Import's probe of the image header; see claims/probe.c. */
+/*
+ * Take the default size from the Import's probe of the image header; see
+ * claims/sources/probe.c.
+ */
 static enum dc_dv_size observe_image(const json_t *import, struct dc_dv_defaults *ret)
 {
     const json_t *probed =

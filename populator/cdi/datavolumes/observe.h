@@ -32,7 +32,7 @@ struct dc_dv_observation {
     const json_t *static_volume;
     /* The PVC or snapshot being cloned, or NULL, as after the Clone is deleted. */
     const json_t *cloned;
-    /* The object whose annotations configure caching, or NULL; see cache.h. */
+    /* The object whose annotations configure caching, or NULL; see cache_annotations.h. */
     const json_t *cache_of;
     /* The clone strategy, or "" if this is no clone or it is not known yet. */
     const char *clone_type;

@@ -82,7 +82,8 @@ struct dc_dv_observed {
     bool origin_local;     /* The clone's source is in the same namespace. */
     bool lacks_notes;      /* The DataVolume lacks annotations that CDI's clients expect. */
     bool lacks_labels; /* The DataVolume lacks labels that KubeVirt needs to create the VM. */
-    bool lacks_finalizer; /* The DataVolume lacks the finalizer described in kept_claims.c. */
+    /* The DataVolume lacks the finalizer described in pvc_protection.c. */
+    bool lacks_finalizer;
     bool lacks_class; /* The StorageClass that should supply the PVC's modes does not exist. */
     /* A StorageClass whose StorageProfile does not supply modes yet, or NULL. */
     const char *untold_by;

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/text/text_list.h"
-#include "runtime/prune_marks.h"
+#include "runtime/gitops_markers.h"
 #include "spec/spec.h"
 
 #define NOTE_CHECK DC_DV_PREFIX "storage.checkStaticVolume"

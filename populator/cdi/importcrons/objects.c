@@ -13,8 +13,8 @@
 #include "profiles/profiles.h"
 #include "registry/reference.h"
 #include "runtime/condition.h"
-#include "runtime/ignored.h"
-#include "runtime/prune_marks.h"
+#include "runtime/gitops_markers.h"
+#include "runtime/ignored_settings.h"
 
 int64_t dc_ic_parse_time(const char *text)
 {

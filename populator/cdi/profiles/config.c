@@ -6,7 +6,7 @@
 
 #include "base/num.h"
 #include "runtime/condition.h"
-#include "runtime/ignored.h"
+#include "runtime/ignored_settings.h"
 #include "runtime/names.h"
 
 /* Decant's default file system overhead, as in plan/plan_size.c. */

@@ -6,7 +6,7 @@
 
 #include "base/num.h"
 #include "runtime/condition.h"
-#include "runtime/ignored.h"
+#include "runtime/ignored_settings.h"
 #include "runtime/storage/drivers.h"
 #include "runtime/storage/storage_class.h"
 #include "runtime/storage/traits.h"

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(observe CONVERSION
-    SOURCES backlog.c cache.c clone.c entry.c fallback.c fillers.c grants.c node_tally.c observation.c observe.c placement.c shortage.c
-        proxy_claim.c route_record.c slots.c snapshot.c successor.c writer.c
-    LINK decant_base decant_plan decant_kube decant_runtime decant_agents)
+    SOURCES attach_slots.c attachment_takeover.c backlog.c cache.c clone.c clone_fallback.c
+        clone_grants.c entry.c node_tally.c observation.c observe.c placement.c proxy_claim.c
+        route_record.c snapshot.c storage_shortage.c workers_and_agents.c writer.c
+    LINK decant_base decant_plan decant_kube decant_runtime decant_shared)

@@ -8,14 +8,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agents/nodes.h"
-#include "agents/worker.h"
 #include "base/crypto/hash.h"
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "observe/grants.h"
+#include "observe/clone_grants.h"
 #include "observe/placement.h"
 #include "runtime/storage/traits.h"
+#include "shared/volumes/node_selection.h"
+#include "shared/worker_pod/worker_pod.h"
 
 /* How long a PVC waits for room in the cache, or for an old cache PVC to be deleted. */
 #define PATIENCE_MS 60000

@@ -11,23 +11,23 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agents/class_traits.h"
-#include "agents/copy_source.h"
-#include "agents/device_clone.h"
-#include "agents/new_volume.h"
-#include "agents/nodes.h"
-#include "agents/pods.h"
-#include "agents/scratch_class.h"
-#include "agents/zones.h"
 #include "base/num.h"
 #include "base/text/json.h"
-#include "observe/fallback.h"
-#include "observe/grants.h"
+#include "observe/clone_fallback.h"
+#include "observe/clone_grants.h"
 #include "observe/proxy_claim.h"
 #include "observe/snapshot.h"
 #include "runtime/storage/claim_data.h"
 #include "runtime/storage/drivers.h"
 #include "runtime/storage/traits.h"
+#include "shared/agent_client/pod_lookup.h"
+#include "shared/volumes/class_traits.h"
+#include "shared/volumes/clone_source_pvc.h"
+#include "shared/volumes/device_clone.h"
+#include "shared/volumes/new_pv_binding.h"
+#include "shared/volumes/node_selection.h"
+#include "shared/volumes/scratch_class.h"
+#include "shared/volumes/unreachable_volumes.h"
 
 enum dc_strategy dc_strategy_of(const char *name)
 {

@@ -4,8 +4,8 @@
  * from.
  */
 #pragma once
-#include "agents/device_clone.h"
 #include "observe/observation.h"
+#include "shared/volumes/device_clone.h"
 
 /* Returns DC_STRATEGY_NONE for an unknown name. */
 enum dc_strategy dc_strategy_of(const char *name);

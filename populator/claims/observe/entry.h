@@ -34,7 +34,7 @@ struct dc_last_action {
     json_t *reader;               /* The {certificate, key, ca} for a copy from another node. */
 };
 
-/* Whether an entry has one of the limited probe slots. See claims/probe.h. */
+/* Whether an entry has one of the limited probe slots. See claims/sources/probe.h. */
 enum dc_probe_turn { DC_TURN_NONE, DC_TURN_AWAITED, DC_TURN_GIVEN };
 
 struct dc_entry {
@@ -55,7 +55,7 @@ struct dc_entry {
     enum dc_probe_turn probe_turn;
     uint32_t probe_deadline_ms; /* The timeout of the running probe, or 0. */
     TAILQ_ENTRY(dc_entry) probe_link;
-    /* A file listing that several entries share. See claims/listings.h. */
+    /* A file listing that several entries share. See claims/sources/shared_listings.h. */
     struct {
         uint64_t begun_ms; /* When this entry's own listing started, or 0. */
         LIST_HEAD(, dc_entry) followers;

@@ -7,11 +7,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "agents/source.h"
 #include "kube/object.h"
 #include "observe/secrets_findings.h"
 #include "plan/plan.h"
 #include "runtime/names.h"
+#include "shared/source_spec/source_spec.h"
 
 struct dc_entry;
 struct dc_fill_stream;
@@ -49,7 +49,7 @@ struct dc_probe_findings {
     char *version;  /* As in ProbeSourceResponse. Set only with spec.cache. */
     char *variant;  /* As in ProbeSourceResponse. */
     json_t *labels; /* The labels that the source provides for the PVC, or NULL. */
-    json_t *backup; /* The chosen backup (see agents/backup_source.h), or NULL. */
+    json_t *backup; /* The chosen backup (see shared/source_spec/backup_source.h), or NULL. */
     bool is_of_backup;
     bool retryable;
     struct dc_cause cause;
@@ -77,7 +77,7 @@ struct dc_fill_findings {
     uint64_t total_files, written_files, unverified_files;
     uint64_t rate; /* The recent rate, in durable bytes per second. */
     uint64_t rate_bytes, rate_ms;
-    /* The progress of zeroing the space after the image. See claims/zeroing.h. */
+    /* The progress of zeroing the space after the image. See claims/apply/zeroing.h. */
     struct {
         uint64_t since_ms, from_bytes;
         bool is_reported;
@@ -128,7 +128,7 @@ struct dc_worker_findings {
     uint64_t overdue_ms, ended_ms;
 };
 
-/* The fallback state of a Clone. See observe/fallback.h. */
+/* The fallback state of a Clone. See observe/clone_fallback.h. */
 struct dc_fallback_findings {
     enum dc_refused refused;
     char *counted_uid; /* The last refused PVC that was counted in classes_tried. */

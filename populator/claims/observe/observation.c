@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agents/class_traits.h"
-#include "agents/pods.h"
 #include "base/num.h"
+#include "shared/agent_client/pod_lookup.h"
+#include "shared/volumes/class_traits.h"
 
 /* --- Direct mode --- */
 

@@ -11,16 +11,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "agents/bundles.h"
-#include "agents/cache_claim.h"
-#include "agents/credentials.h"
-#include "agents/settings.h"
 #include "base/text/text.h"
 #include "observe/entry.h"
 #include "observe/node_tally.h"
 #include "runtime/frame/view.h"
 #include "runtime/process/runtime.h"
 #include "runtime/storage/storage_class.h"
+#include "shared/agent_client/agent_bundles.h"
+#include "shared/agent_client/agent_settings.h"
+#include "shared/source_spec/credentials.h"
+#include "shared/volumes/cache_pvc.h"
 
 /* On a temporary PVC: the driver has attached its volume as ReadOnlyMany. */
 #define DC_NOTE_MODE_TESTED DC_PREFIX "access-mode-tested"
@@ -69,7 +69,7 @@ struct dc_observer {
     struct dc_refusals crowded;
     /* The node of each PVC's volume, and of its fill. See placement.h. */
     struct dc_node_tally volumes, fills;
-    struct dc_node_tally slots; /* Reserved attach slots. See slots.h. */
+    struct dc_node_tally slots; /* Reserved attach slots. See attach_slots.h. */
     struct dc_asked_snapshot asked[DC_ASKED_SNAPSHOTS];
     /*
      * Maps the UID of a proxy PVC to the {"count", "message"} of its ProvisioningFailed events.
@@ -112,7 +112,7 @@ struct dc_observation {
     /* The alias PV, through which a worker pod mounts the source's storage. */
     const json_t *second_volume;
     const json_t *class; /* The StorageClass in which the PV is provisioned. */
-    /* An agent's record that the PV went to a user. See claims/handovers.h. */
+    /* An agent's record that the PV went to a user. See claims/history/handovers.h. */
     const json_t *handover;
     /* An unrelated PV that was bound by accident, and is being given back. */
     const json_t *returned;

@@ -8,10 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agents/pods.h"
 #include "base/num.h"
 #include "decant/cleanup.h"
 #include "observe/clone.h"
+#include "shared/agent_client/pod_lookup.h"
 
 #define ZONE_LABEL "topology.kubernetes.io/zone"
 /* KubeVirt sets this label to the VM's UID on its DataVolumes, and their PVCs inherit it. */

@@ -9,9 +9,9 @@
 #pragma once
 #include <stdbool.h>
 
-#include "agents/nodes.h"
 #include "base/text/json.h"
 #include "observe/observation.h"
+#include "shared/volumes/node_selection.h"
 
 /* --- Volumes --- */
 

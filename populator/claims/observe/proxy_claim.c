@@ -4,11 +4,11 @@
 
 #include <string.h>
 
-#include "agents/new_volume.h"
 #include "observe/route_record.h"
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/private_storage.h"
+#include "shared/volumes/new_pv_binding.h"
 
 /* The label of a proxy: the UID of the user's PVC. */
 #define LABEL_OWNER DC_PREFIX "provisions-for"

@@ -5,11 +5,11 @@
  *
  * Some StorageClasses derive a directory or a key from the PVC's namespace or name. The
  * temporary PVC (the requester) is then not provisioned itself. A proxy PVC is, in the user's
- * namespace or under a name that no other attempt has, and claims/proxies.c moves its volume to
- * the requester.
+ * namespace or under a name that no other attempt has, and claims/upkeep/proxy_pvcs.c moves its
+ * volume to the requester.
  *
- * The proxy has the annotations of agents/new_volume.h, so Kubernetes never binds it and no pod
- * can use it.
+ * The proxy has the annotations of shared/volumes/new_pv_binding.h, so Kubernetes never binds
+ * it and no pod can use it.
  */
 #pragma once
 #include "observe/observation.h"

@@ -4,11 +4,11 @@
 
 #include <string.h>
 
-#include "agents/class_traits.h"
-#include "agents/new_volume.h"
 #include "base/num.h"
 #include "runtime/storage/drivers.h"
 #include "runtime/storage/private_storage.h"
+#include "shared/volumes/class_traits.h"
+#include "shared/volumes/new_pv_binding.h"
 
 static const char *const supplies[] = {[DC_SUPPLY_UNKNOWN] = "unknown",
                                        [DC_SUPPLY_PROVISIONED] = "provisioned",

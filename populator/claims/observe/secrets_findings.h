@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /* observe/secrets_findings.h - what an entry remembers about the Secrets that it has read. */
 #pragma once
-#include "agents/credentials.h"
 #include "kube/object.h"
 #include "plan/plan.h"
 #include "runtime/names.h"
+#include "shared/source_spec/credentials.h"
 
 struct dc_secrets_findings {
     enum dc_secrets_state state;
@@ -17,7 +17,7 @@ struct dc_secrets_findings {
     uint64_t at_ms;
 };
 
-/* The state of polling for changed Secrets. See claims/secret_changes.h. */
+/* The state of polling for changed Secrets. See claims/sources/secret_changes.h. */
 struct dc_secret_poll {
     /* A hash of the Secret versions that the last attempt used, or "". */
     char versions[DC_VERSIONS_SIZE];

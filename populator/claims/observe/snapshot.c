@@ -19,7 +19,7 @@
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "kube/patch.h"
-#include "observe/grants.h"
+#include "observe/clone_grants.h"
 
 /* --- The Secrets of a VolumeSnapshotClass --- */
 

@@ -7,15 +7,15 @@
 
 #include <string.h>
 
-#include "agents/nodes.h"
-#include "agents/worker.h"
 #include "base/num.h"
 #include "base/text/text_list.h"
-#include "observe/fillers.h"
+#include "observe/workers_and_agents.h"
 #include "plan/fencing.h"
 #include "runtime/schedule/schedule.h"
 #include "runtime/sidecars.h"
 #include "runtime/storage/traits.h"
+#include "shared/volumes/node_selection.h"
+#include "shared/worker_pod/worker_pod.h"
 
 static void observe_fencing(struct dc_view *view, struct dc_observation *s, bool pod_has_run)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * plan/observed_cache.h - the part of observed.h about the cache of an Import or Clone: see
- * agents/cache_claim.h.
+ * shared/volumes/cache_pvc.h.
  */
 #pragma once
 #include <stdbool.h>
@@ -20,7 +20,7 @@ enum dc_cached_state {
     DC_CACHED_UNUSABLE,
 };
 
-/* Whether a PVC lacks quota or storage; all zeros if not. See observe/shortage.h. */
+/* Whether a PVC lacks quota or storage; all zeros if not. See observe/storage_shortage.h. */
 struct dc_obs_shortage {
     enum { DC_LACKS_NOTHING, DC_LACKS_QUOTA, DC_LACKS_STORAGE } lacks;
     /* What the cache could evict. DC_RIVAL_IDLE is a spare or a failed volume. */

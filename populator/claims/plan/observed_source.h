@@ -147,7 +147,7 @@ struct dc_obs_origin {
 
 /*
  * The next step in having the driver clone a block device for a worker pod to read. See
- * agents/device_clone.h.
+ * shared/volumes/device_clone.h.
  */
 enum dc_device_clone_step {
     DC_DEVICE_CLONE_NONE, /* No clone is needed. */

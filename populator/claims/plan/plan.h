@@ -11,8 +11,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "plan/disposal.h"
 #include "plan/observed.h"
+#include "plan/volume_disposal.h"
 
 /* The actions. Every write has preconditions on the UID, resourceVersion or claimRef. */
 #define DC_ACTIONS(X)                                                                      \

@@ -4,8 +4,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base/advice.h"
 #include "base/crypto/hash.h"
+#include "base/error_advice.h"
 #include "base/num.h"
 #include "base/text/text.h"
 #include "base/time/backoff.h"

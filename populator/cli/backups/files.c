@@ -18,9 +18,9 @@
 #include "base/num.h"
 #include "base/text/text.h"
 #include "base/time/clock.h"
-#include "cli/backups/directory.h"
+#include "cli/backups/extract_directory.h"
 #include "cli/backups/salvage.h"
-#include "cli/text.h"
+#include "cli/common/text_output.h"
 #include "copy/report.h"
 
 struct reading {

@@ -8,10 +8,10 @@
 #include "base/num.h"
 #include "base/text/text_list.h"
 #include "base/time/clock.h"
-#include "catalogue/descent.h"
-#include "chain/manifests_head.h"
+#include "catalogue/ancestry.h"
+#include "chain/manifests_header.h"
 #include "cli/backups/store.h"
-#include "cli/text.h"
+#include "cli/common/text_output.h"
 #include "copy/report.h"
 
 #define TEXT_SIZE 1024

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * backups/prune.c - decant backups prune: deletes the backups that the retention rules in
- * catalogue/outdated.h do not keep.
+ * catalogue/retention_decision.h do not keep.
  */
 #include <stdio.h>
 #include <string.h>

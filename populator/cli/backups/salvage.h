@@ -9,7 +9,7 @@
 #pragma once
 
 #include "chain/index.h"
-#include "cli/backups/volume.h"
+#include "cli/backups/volume_reader.h"
 
 #define BACKUPS_TAR_RECORD 512
 

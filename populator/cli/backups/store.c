@@ -9,7 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/advice.h"
+#include "base/error_advice.h"
 #include "base/num.h"
 #include "base/text/secret_text.h"
 #include "base/text/text.h"
@@ -19,7 +19,7 @@
 #include "copy/report.h"
 #include "kube/object.h"
 #include "kube/resource.h"
-#include "kube/yaml_tree.h"
+#include "kube/yaml_parse.h"
 #include "push/standalone.h"
 #include "recovery/volumes.h"
 #include "store/directory/directory.h"

@@ -6,8 +6,8 @@
 #include <stdio.h>
 
 #include "base/num.h"
-#include "cli/backups/volume.h"
-#include "cli/text.h"
+#include "cli/backups/volume_reader.h"
+#include "cli/common/text_output.h"
 #include "copy/report.h"
 
 struct verification {

@@ -6,8 +6,8 @@
 #include "cli/backups/volume_export.h"
 
 #include "base/err.h"
-#include "cli/cluster_session.h"
-#include "cli/object_name.h"
+#include "cli/common/cluster_session.h"
+#include "cli/common/object_name.h"
 
 const char *backups_export_name(const char *argument)
 {

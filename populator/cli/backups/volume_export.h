@@ -4,8 +4,8 @@
  * VolumeExport.
  */
 #pragma once
-#include "agents/credentials.h"
 #include "cli/backups/options.h"
+#include "shared/source_spec/credentials.h"
 
 struct backups_export {
     json_t *object;

@@ -1,8 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(exports CONVERSION
-    SOURCES agent.c application.c application_objects.c backups.c bucket.c cleanup.c
-        controller.c delays.c drill.c drill_record.c drill_result.c drill_volume.c layout.c lock.c
-        lock_renewal.c manifests.c outcome.c plan.c push.c push_plan.c released_agent.c
-        schedule.c serve.c snapshot_copy.c status.c stored_manifests.c sync.c view.c
-        volume.c worker.c
-    LINK decant_base decant_net decant_kube decant_rpc decant_runtime decant_agents decant_chain decant_snapshots)
+    SOURCES bucket_layout.c controller.c reconcile_helpers.c
+        backups/backup_list.c backups/bucket_status.c backups/bucket_sync.c backups/drill.c
+        backups/drill_record.c backups/drill_result.c backups/drill_volume.c
+        backups/lock_renewal.c backups/schedule.c
+        export/bucket_calls.c export/download.c export/legacy_agent.c export/manifest_header.c
+        export/manifests.c export/object_lock.c export/push.c export/push_plan.c
+        export/related_manifests.c export/related_objects.c export/status.c
+        reader/agent_calls.c reader/cleanup.c reader/plan.c reader/snapshot_copy.c
+        reader/stall_reports.c reader/volume.c reader/worker_pod.c
+    LINK decant_base decant_net decant_kube decant_rpc decant_runtime decant_shared decant_chain decant_snapshots)

@@ -4,16 +4,16 @@
 
 #include <string.h>
 
-#include "agents/nodes.h"
 #include "base/num.h"
-#include "exports/backups.h"
-#include "exports/drill_record.h"
-#include "exports/layout.h"
-#include "exports/schedule.h"
-#include "exports/view.h"
-#include "exports/volume.h"
+#include "exports/backups/backup_list.h"
+#include "exports/backups/bucket_status.h"
+#include "exports/backups/drill_record.h"
+#include "exports/backups/schedule.h"
+#include "exports/bucket_layout.h"
+#include "exports/reader/volume.h"
 #include "runtime/frame/cached_pod.h"
 #include "runtime/process/runtime.h"
+#include "shared/volumes/node_selection.h"
 
 /* --- Pods that use an exported PVC --- */
 

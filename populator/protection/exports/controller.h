@@ -3,17 +3,17 @@
  * exports/controller.h - the VolumeExport controller, and definitions that its reconcilers
  * share.
  *
- *   serve.c      exports without a destination, which users download
+ *   download.c      exports without a destination, which users download
  *   push.c       exports that node agents upload to a destination
  *   schedule.c   scheduled backups: one push per snapshot, and retention
  *   drill.c      periodic restore tests (drills) of those backups
  *   cleanup.c    removes what deleted exports leave on nodes and in Decant's namespace
  */
 #pragma once
-#include "agents/calls.h"
-#include "agents/logins.h"
-#include "agents/settings.h"
 #include "runtime/frame/controller.h"
+#include "shared/agent_client/agent_calls.h"
+#include "shared/agent_client/agent_settings.h"
+#include "shared/source_spec/token_exchange.h"
 
 /* Takes a struct dc_agent_settings as its settings. */
 extern const struct dc_controller dc_exports_controller;

@@ -12,11 +12,11 @@
 #include "base/text/secret_text.h"
 #include "base/text/text.h"
 #include "chain/lineage.h"
-#include "chain/manifests_head.h"
+#include "chain/manifests_header.h"
 #include "chain/names.h"
 #include "kube/object.h"
 #include "kube/resource.h"
-#include "kube/yaml_tree.h"
+#include "kube/yaml_parse.h"
 
 /* The same limit as for a WorkloadSnapshot. */
 #define VOLUMES_MAX 256

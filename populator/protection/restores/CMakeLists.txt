@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_room(restores CONVERSION
-    SOURCES begin.c controller.c labels.c lock.c machine.c machine_storage.c objects.c observe.c
-        observe_volume.c old_volumes.c plan.c pods.c read.c requests.c revisions.c status.c undo.c
-        volume_steps.c
+    SOURCES blocking_pods.c controller.c initial_status.c lock.c objects.c observe.c
+        observe_volume.c old_volumes.c plan.c read_objects.c requests.c status.c
+        strip_metadata.c undo.c vm.c vm_revisions.c vm_storage.c volume_steps.c
     LINK decant_base decant_web decant_net decant_kube decant_runtime decant_snapshots)

@@ -13,13 +13,13 @@
 
 #include "base/crypto/hash.h"
 #include "base/num.h"
-#include "kube/status.h"
+#include "kube/response_status.h"
 #include "restores/objects.h"
 #include "restores/restores.h"
-#include "runtime/activity.h"
 #include "runtime/frame/cached_pod.h"
 #include "runtime/frame/health.h"
 #include "runtime/process/runtime.h"
+#include "runtime/progress_state.h"
 
 /*
  * Workloads are not watched, so a waiting restore polls its target with exponential backoff.

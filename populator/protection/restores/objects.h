@@ -60,7 +60,7 @@ int64_t dc_wr_count_replicas(const json_t *workload);
  */
 json_t *dc_wr_scale_patch(const json_t *workload, int64_t replicas, const char *when_scaled);
 
-/* --- labels.c: removing metadata that other controllers would act on --- */
+/* --- strip_metadata.c: removing metadata that other controllers would act on --- */
 
 /* Removes metadata that would get the PVC populated, pruned or treated as temporary. */
 void dc_wr_clean_claim(json_t *claim);
@@ -70,7 +70,7 @@ void dc_wr_clean_claim(json_t *claim);
  */
 void dc_wr_clean_copy(json_t *object);
 
-/* --- machine.c: stopping, starting, redefining and copying a VM --- */
+/* --- vm.c: stopping, starting, redefining and copying a VM --- */
 
 /*
  * The run strategy of a stopped VM. KubeVirt starts and stops a VM according to
@@ -104,7 +104,7 @@ bool dc_wr_machine_halt(json_t *machine);
  */
 void dc_wr_machine_renew(json_t *machine);
 
-/* --- machine_storage.c: a VM's DataVolumes, and the PVC with its TPM and UEFI state --- */
+/* --- vm_storage.c: a VM's DataVolumes, and the PVC with its TPM and UEFI state --- */
 
 /*
  * KubeVirt creates a template's missing DataVolume only if the source still exists and may be
@@ -143,7 +143,7 @@ bool dc_wr_is_unowned_state(const json_t *claim, const json_t *machine);
  */
 json_t *dc_wr_state_unlabel_patch(const json_t *claim);
 
-/* --- revisions.c: a VM's instance type and preference --- */
+/* --- vm_revisions.c: a VM's instance type and preference --- */
 
 /*
  * KubeVirt rejects a VM that references a missing ControllerRevision, so the revisions are

@@ -18,7 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "snapshots/begin.h"
+#include "snapshots/initial_status.h"
 
 /*
  * If a workload is running again after this many stops, assume that another controller restarts

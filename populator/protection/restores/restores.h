@@ -12,7 +12,7 @@ extern const struct dc_controller dc_restores_controller; /* Takes no settings. 
 
 #define DC_WR_UNDO_NAME_SIZE 254
 
-/* --- begin.c: validating a new restore --- */
+/* --- initial_status.c: validating a new restore --- */
 
 /*
  * Everything needed from the WorkloadSnapshot is copied into the status, so later steps depend
@@ -68,7 +68,7 @@ const json_t *dc_wr_find_rival(const json_t *restore, const json_t *status,
 /* Returns true if restore `a` has precedence over `b`. */
 bool dc_wr_comes_first(const json_t *a, const json_t *b);
 
-/* --- pods.c: pods that block a restore --- */
+/* --- blocking_pods.c: pods that block a restore --- */
 
 /* Returns true if the pod uses the PVC or blocks its deletion. A finished pod blocks it too. */
 bool dc_wr_pod_holds(const json_t *pod, const char *claim);
@@ -190,7 +190,7 @@ json_t *dc_wr_first_status_make(json_t *status, const struct dc_ws_refusal *refu
 size_t dc_wr_add_requests(struct dc_outcome *out, const struct dc_wr_observation *s,
                           const struct dc_wr_plan *plan);
 
-/* --- read.c: reading the related objects directly from the API server --- */
+/* --- read_objects.c: reading the related objects directly from the API server --- */
 
 /*
  * Each round has one function that adds the requests and one that stores the responses in

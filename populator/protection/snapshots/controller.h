@@ -7,7 +7,7 @@
  */
 #pragma once
 #include "runtime/frame/controller.h"
-#include "snapshots/begin.h"
+#include "snapshots/initial_status.h"
 #include "snapshots/run_hooks.h"
 #include "web/metrics.h"
 

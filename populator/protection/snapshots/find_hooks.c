@@ -5,7 +5,7 @@
  *
  * The VM conditions are from kubevirt.io/api v1.6, core/v1/types.go.
  */
-#include "snapshots/begin.h"
+#include "snapshots/initial_status.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -14,7 +14,7 @@
 #include "base/time/clock.h"
 #include "kube/object.h"
 #include "runtime/names.h"
-#include "snapshots/begin.h"
+#include "snapshots/initial_status.h"
 
 json_t *dc_ws_owned_metadata(const json_t *snapshot, const char *name)
 {

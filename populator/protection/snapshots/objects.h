@@ -6,7 +6,7 @@
 #pragma once
 #include "base/text/json.h"
 #include "runtime/names.h"
-#include "snapshots/begin.h"
+#include "snapshots/initial_status.h"
 #include "snapshots/plan.h"
 
 /*

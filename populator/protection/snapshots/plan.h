@@ -14,7 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "snapshots/begin.h"
+#include "snapshots/initial_status.h"
 #include "snapshots/run_hooks.h"
 
 enum dc_ws_phase { DC_WS_NEW, DC_WS_IN_PROGRESS, DC_WS_SUCCEEDED, DC_WS_FAILED };

@@ -8,9 +8,9 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "kube/exec.h"
 #include "kube/object.h"
-#include "kube/status.h"
+#include "kube/pod_exec.h"
+#include "kube/response_status.h"
 
 #define WORDS_MAX 64 /* The most arguments in a hook command. */
 #define TEXT_SIZE 400

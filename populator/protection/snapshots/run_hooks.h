@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * snapshots/run_hooks.h - runs a snapshot's hooks in its pods or VM, as scheduled by
- * hook_target.h.
+ * hook_state.h.
  *
  * Hooks run on their own timer, so a thaw never waits for another pod's hook or for an API
  * write. Call these functions only on the event loop's thread.
@@ -10,7 +10,7 @@
 #include "base/text/json.h"
 #include "decant/err.h"
 #include "kube/client.h"
-#include "snapshots/hook_target.h"
+#include "snapshots/hook_state.h"
 
 struct dc_ws_runs;
 

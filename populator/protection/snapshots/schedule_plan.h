@@ -18,7 +18,7 @@
 
 #include "base/text/json.h"
 #include "runtime/schedule/schedule.h"
-#include "snapshots/begin.h"
+#include "snapshots/initial_status.h"
 #include "snapshots/retention.h"
 
 /* The state of the snapshot in status.startingSnapshot. */

@@ -10,7 +10,7 @@
 #include "base/num.h"
 #include "kube/resource.h"
 #include "runtime/names.h"
-#include "velero/related.h"
+#include "velero/related_objects.h"
 
 /*
  * The selector label of a PVC whose PV the data mover creates. See Velero's

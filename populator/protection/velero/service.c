@@ -18,7 +18,7 @@
 #include "proto/velero_item_block.pb-c.h"
 #include "rpc/msg.h"
 #include "runtime/storage/claim_data.h"
-#include "velero/related.h"
+#include "velero/related_objects.h"
 #include "velero/restore.h"
 
 #define SERVING GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING

@@ -2,7 +2,7 @@
 /* velero/service.h - the gRPC services through which Velero calls the plugin. */
 #pragma once
 #include "rpc/rpc.h"
-#include "velero/cluster.h"
+#include "velero/api_client.h"
 
 struct dc_velero_plugin {
     const char *command; /* The path with which Velero started this program. */

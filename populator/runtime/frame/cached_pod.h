@@ -14,7 +14,7 @@
  * index, and are not reconciled.
  */
 #pragma once
-#include "kube/item_reader.h"
+#include "kube/list_item_reader.h"
 #include "runtime/frame/caches.h"
 
 /*

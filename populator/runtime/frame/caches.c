@@ -14,8 +14,8 @@
 #include "decant/log.h"
 #include "kube/object.h"
 #include "runtime/containers/map.h"
+#include "runtime/frame/cache_settings.h"
 #include "runtime/frame/cached_pod.h"
-#include "runtime/frame/kinds.h"
 #include "runtime/names.h"
 #include "runtime/process/runtime.h"
 

@@ -3,8 +3,8 @@
  * runtime/frame/caches.h - the watches, caches and indexes that all controllers share, with one
  * watch per kind.
  *
- * Controllers read them through runtime/frame/view.h. runtime/frame/kinds.c defines which
- * fields of each kind are cached.
+ * Controllers read them through runtime/frame/view.h. runtime/frame/cache_settings.c defines
+ * which fields of each kind are cached.
  */
 #pragma once
 #include <stdbool.h>

@@ -233,7 +233,7 @@ json_t *dc_health_add(enum dc_kube_kind kind, const json_t *object, const json_t
 
     /*
      * Reset the timestamp of Reconciling when its reason changes, so that it shows how long the
-     * current step has taken. See runtime/activity.h.
+     * current step has taken. See runtime/progress_state.h.
      */
     const json_t *before = json_object_get(object, "status");
     const bool continues =

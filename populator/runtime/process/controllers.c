@@ -12,8 +12,8 @@
 #include "base/text/json.h"
 #include "decant/log.h"
 #include "runtime/crd_owner.h"
-#include "runtime/frame/states.h"
-#include "runtime/frame/work.h"
+#include "runtime/frame/state_metrics.h"
+#include "runtime/frame/work_queue.h"
 
 /* Polling interval for a CRD whose changes the watch reports anyway. */
 #define ANNOUNCED_MS 3600000

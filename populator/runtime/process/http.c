@@ -14,8 +14,8 @@
 #include "base/system/thread.h"
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
+#include "web/http_server.h"
 #include "web/metrics.h"
-#include "web/web.h"
 
 #define HANG_MS 1000u /* The event loop counts as stuck if one iteration takes this long. */
 /*

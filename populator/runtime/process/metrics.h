@@ -14,7 +14,7 @@
 #include "kube/client.h"
 #include "kube/watch.h"
 #include "web/metrics.h"
-#include "web/process.h"
+#include "web/process_metrics.h"
 
 enum dc_runtime_family {
     DC_RUNTIME_RETRIES, /* Retries, by type of operation. */

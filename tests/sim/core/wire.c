@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "kube/exec.h"
-#include "kube/status.h"
+#include "kube/pod_exec.h"
+#include "kube/response_status.h"
 #include "net/http.h"
 #include "sim/core/core.h"
 

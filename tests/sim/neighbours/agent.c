@@ -130,7 +130,7 @@ static struct sim_source *find_source(const Decant__V1alpha1__Source *source)
     return sim_source(get_url(source));
 }
 
-/* With the words of driver/engine/source/http_response.c, by which the status of a released agent's error is known. */
+/* With the words of driver/engine/source/http/response.c, by which the status of a released agent's error is known. */
 static int request_source(const struct sim_source *source, struct dc_err *err)
 {
     int status = source->http_status;

@@ -14,7 +14,7 @@
 #include "chain/backup_names.h"
 #include "chain/names.h"
 #include "rpc/fill_error.h"
-#include "rpc/released_export.h"
+#include "rpc/legacy_export.h"
 #include "sim/neighbours/bucket_objects.h"
 #include "sim/neighbours/fill_target.h"
 #include "sim/neighbours/neighbours.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /*
  * sim/neighbours/fill_target.h - what a simulated agent or worker does to volumes, after
- * driver/node/fill/work_folder.c and run_fill.c.
+ * driver/node/fill/work_directory.c and run_fill.c.
  */
 #pragma once
 #include "sim/sim.h"

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "archive/meta.h"
+#include "archive/entry_metadata.h"
 #include "lib/dir_fixture.h"
 
 enum { DIRS = 300, DEEP = 3 };

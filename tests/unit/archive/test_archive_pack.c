@@ -20,7 +20,7 @@
 #include <cmocka.h>
 
 #include "archive/pack.h"
-#include "archive/tar_file.h"
+#include "archive/virtual_tar.h"
 #include "archive_fixture.h"
 #include "base/num.h"
 #include "decant/cleanup.h"

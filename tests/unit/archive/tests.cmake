@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_test(unit archive_entry_path LINK decant_archive)
 decant_test(unit archive_deferred_dir_meta SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c LINK decant_archive)
-foreach(module archive archive_faults archive_gnu archive_meta archive_pack archive_refused archive_sink archive_sparse)
+foreach(module archive archive_faults archive_gnu archive_entry_metadata archive_pack archive_refused archive_sink archive_sparse)
     decant_test(unit ${module}
         SOURCES archive_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/dir_fixture.c ${PROJECT_SOURCE_DIR}/tests/lib/tar.c
         LINK decant_archive)
 endforeach()
 # A kernel without openat2(2), a disk that cannot be flushed: these go through the tests.
 target_link_options(test_archive PRIVATE -Wl,--wrap=syscall -Wl,--wrap=syncfs)
-target_link_options(test_archive_meta PRIVATE -Wl,--wrap=fsetxattr -Wl,--wrap=fstatvfs -Wl,--wrap=syncfs)
+target_link_options(test_archive_entry_metadata PRIVATE -Wl,--wrap=fsetxattr -Wl,--wrap=fstatvfs -Wl,--wrap=syncfs)
 target_link_libraries(test_archive_pack PRIVATE decant_export)
 target_link_options(test_archive_pack PRIVATE -Wl,--wrap=syncfs -Wl,--wrap=llistxattr -Wl,--wrap=lgetxattr)
 target_link_options(test_archive_sink PRIVATE -Wl,--wrap=syncfs)

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "agents/cache_claim.h"
 #include "base/num.h"
+#include "shared/volumes/cache_pvc.h"
 
 static bool is_shared(json_t *stolen_spec)
 {

@@ -10,11 +10,11 @@
 
 #include <cmocka.h>
 
-#include "agents/pods.h"
 #include "base/num.h"
 #include "lib/view_fixture.h"
 #include "observe/observe.h"
 #include "observe/placement.h"
+#include "shared/agent_client/pod_lookup.h"
 
 #define OBSERVED_HIDDEN_UID "p-1" /* UID */
 

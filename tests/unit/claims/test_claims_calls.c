@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "agents/calls.h"
 #include "base/num.h"
+#include "shared/agent_client/agent_calls.h"
 
 static void agents_take_turns(void **state)
 {

@@ -9,12 +9,12 @@
 
 #include <cmocka.h>
 
-#include "agents/pods.h"
-#include "agents/zones.h"
 #include "base/num.h"
 #include "lib/view_fixture.h"
 #include "observe/observe.h"
 #include "observe/placement.h"
+#include "shared/agent_client/pod_lookup.h"
+#include "shared/volumes/unreachable_volumes.h"
 
 struct row {
     const char *what;

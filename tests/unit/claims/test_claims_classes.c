@@ -8,11 +8,6 @@
 
 #include <cmocka.h>
 
-#include "agents/cache_claim.h"
-#include "agents/class_traits.h"
-#include "agents/quota.h"
-#include "agents/source.h"
-#include "agents/worker.h"
 #include "base/num.h"
 #include "base/text/json.h"
 #include "lib/view_fixture.h"
@@ -20,6 +15,11 @@
 #include "runtime/storage/new_claim.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/storage_class.h"
+#include "shared/source_spec/source_spec.h"
+#include "shared/volumes/cache_pvc.h"
+#include "shared/volumes/class_traits.h"
+#include "shared/volumes/quota.h"
+#include "shared/worker_pod/worker_pod.h"
 
 #define RBD "rook-ceph.rbd.csi.ceph.com"
 

@@ -9,14 +9,14 @@
 
 #include <cmocka.h>
 
-#include "agents/copy_source.h"
-#include "agents/pods.h"
 #include "base/num.h"
 #include "lib/view_fixture.h"
 #include "observe/clone.h"
-#include "observe/grants.h"
+#include "observe/clone_grants.h"
 #include "observe/snapshot.h"
 #include "runtime/storage/storage_class.h"
+#include "shared/agent_client/pod_lookup.h"
+#include "shared/volumes/clone_source_pvc.h"
 
 /* JSON with ' for " */
 static json_t *parse(const char *text)

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/claims/test_claims_device_clone.c - the clone that a worker pod reads in place of a user's device. */
-#include "agents/device_clone.h"
+#include "shared/volumes/device_clone.h"
 
-#include "agents/new_volume.h"
 #include "base/time/clock.h"
 #include "observe/clone.h"
 #include "observe/snapshot.h"
 #include "observe_fixture.h"
+#include "shared/volumes/new_pv_binding.h"
 
 #define CREATED "2026-01-01T00:00:00Z"
 

@@ -13,10 +13,10 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "kube/yaml_tree.h"
+#include "kube/yaml_parse.h"
 #include "lib/tool.h"
 #include "lib/view_fixture.h"
-#include "observe/grants.h"
+#include "observe/clone_grants.h"
 
 enum object { DATAVOLUME, POLICY, BINDING, OBJECTS };
 

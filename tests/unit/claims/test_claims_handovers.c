@@ -2,14 +2,14 @@
 /* From the agents' responses to what happens to a temporary PVC's PV, a released PV or a spare. */
 #include <stdlib.h>
 
-#include "agents/device_clone.h"
-#include "claims/handovers.h"
-#include "claims/hidden_claim.h"
-#include "claims/released_volumes.h"
-#include "claims/used_spares.h"
-#include "claims/witnesses.h"
+#include "claims/apply/temporary_pvc.h"
+#include "claims/history/handover_queries.h"
+#include "claims/history/handovers.h"
+#include "claims/history/released_volumes.h"
+#include "claims/history/used_spares.h"
 #include "observe_fixture.h"
 #include "runtime/storage/private_storage.h"
+#include "shared/volumes/device_clone.h"
 
 /* --- Two agents, in place of the runtime and gRPC --- */
 

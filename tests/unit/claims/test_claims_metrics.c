@@ -12,7 +12,7 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "claims/metrics.h"
+#include "claims/status/metrics.h"
 #include "lib/fault.h"
 
 static struct dc_runtime_metrics *shared;

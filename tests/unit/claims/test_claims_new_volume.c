@@ -2,13 +2,13 @@
 /* unit/claims/test_claims_new_volume.c - hidden claims and the volumes that Kubernetes could bind to them. */
 #include <stdlib.h>
 
-#include "agents/copy_source.h"
-#include "agents/new_volume.h"
 #include "base/text/json.h"
-#include "claims/hidden_claim.h"
+#include "claims/apply/temporary_pvc.h"
 #include "observe/clone.h"
 #include "observe/snapshot.h"
 #include "observe_fixture.h"
+#include "shared/volumes/clone_source_pvc.h"
+#include "shared/volumes/new_pv_binding.h"
 
 #define FAST "{'metadata':{'name':'now','uid':'c-2'},'volumeBindingMode':'Immediate'}"
 

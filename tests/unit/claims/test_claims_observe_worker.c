@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/claims/test_claims_observe_worker.c - what the pod that fills a volume tells, and one that exports for it. */
-#include "agents/worker.h"
 #include "base/num.h"
-#include "observe/fillers.h"
+#include "observe/workers_and_agents.h"
 #include "observe_fixture.h"
+#include "shared/worker_pod/worker_pod.h"
 
 static const char template[] =
     "{'metadata':{'namespace':'sys','name':'decant-worker','uid':'t-1','resourceVersion':'1'},"

@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "claims/failing.h"
-#include "claims/population.h"
+#include "claims/status/failure_tracking.h"
+#include "claims/status/population.h"
 
 static json_t *make(enum dc_phase phase, const struct dc_fill_findings *fill,
                     const char *digest)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/probe.c: which Imports are probed and in which order, and what their status says then. */
+/* claims/sources/probe.c: which Imports are probed and in which order, and what their status says then. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +10,7 @@
 
 #include "base/num.h"
 #include "base/volume/claim_size.h"
-#include "claims/probe.h"
+#include "claims/sources/probe.h"
 #include "observe_fixture.h"
 
 #define NOW "2026-02-01T10:00:00Z"

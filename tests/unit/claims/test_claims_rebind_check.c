@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/* claims/rebind_check.c: which live objects stop a rebind. */
-#include "claims/rebind_check.h"
+/* claims/apply/rebind_check.c: which live objects stop a rebind. */
+#include "claims/apply/rebind_check.h"
 #include "observe_fixture.h"
 
 #define OBJECT(metadata, spec) "{'metadata':{" metadata "},'spec':{" spec "}}"

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /* The facts about fencing, routes and PVs that the plan's safety rules rely on. */
-#include "agents/new_volume.h"
 #include "observe/route_record.h"
 #include "observe/writer.h"
 #include "observe_fixture.h"
 #include "runtime/storage/kept_volume.h"
 #include "runtime/storage/private_storage.h"
 #include "runtime/storage/traits.h"
+#include "shared/volumes/new_pv_binding.h"
 
 /* Changes a new world, observes it, and checks the facts `o`. */
 #define EXPECT(condition, ...)                     \

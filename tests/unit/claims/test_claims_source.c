@@ -10,9 +10,9 @@
 
 #include <cmocka.h>
 
-#include "agents/source.h"
 #include "base/num.h"
 #include "base/text/buf.h"
+#include "shared/source_spec/source_spec.h"
 
 static json_t *parse(const char *text)
 {

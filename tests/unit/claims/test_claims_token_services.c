@@ -7,9 +7,9 @@
 
 #include <cmocka.h>
 
-#include "agents/token_services.h"
 #include "base/num.h"
 #include "kube/token.h"
+#include "shared/source_spec/token_services.h"
 
 #define PROVIDER \
     "//iam.googleapis.com/projects/1/locations/global/workloadIdentityPools/p/providers/k"

@@ -8,13 +8,13 @@
 
 #include <cmocka.h>
 
-#include "agents/credentials.h"
-#include "agents/volume_message.h"
 #include "base/num.h"
 #include "base/text/json.h"
-#include "claims/hidden_claim.h"
+#include "claims/apply/temporary_pvc.h"
 #include "observe/observe.h"
 #include "runtime/names.h"
+#include "shared/agent_client/volume_message.h"
+#include "shared/source_spec/credentials.h"
 
 static json_t *parse(const char *text)
 {

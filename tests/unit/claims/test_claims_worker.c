@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* unit/claims/test_claims_worker.c - the pod that fills a volume, as it is made. */
-#include "agents/worker.h"
+#include "shared/worker_pod/worker_pod.h"
 
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
@@ -10,7 +10,7 @@
 #include "base/num.h"
 #include "base/text/buf.h"
 #include "base/time/clock.h"
-#include "observe/fillers.h"
+#include "observe/workers_and_agents.h"
 #include "observe_fixture.h"
 #include "runtime/certs/cert_secrets.h"
 

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "claims/zeroing.h"
+#include "claims/apply/zeroing.h"
 #include "runtime/storage/storage_class.h"
 
 static json_t *make_class(const char *zeroes)

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module claims_metrics claims_docker_login claims_source claims_hidden_claim claims_population claims_volume
+foreach(module claims_metrics claims_docker_credentials claims_source claims_temporary_pvc claims_population claims_volume
         claims_burst claims_backlog claims_calls claims_token_services)
     decant_test(unit ${module} LINK decant_claims)
 endforeach()
 
 decant_test(unit claims_zeroing LINK decant_claims)
-decant_test(unit claims_fills LINK decant_claims)
-target_link_options(test_claims_fills PRIVATE -Wl,--wrap=dc_agents_call -Wl,--wrap=dc_wake -Wl,--wrap=dc_work_runtime)
+decant_test(unit claims_fill_status LINK decant_claims)
+target_link_options(test_claims_fill_status PRIVATE -Wl,--wrap=dc_agents_call -Wl,--wrap=dc_wake -Wl,--wrap=dc_work_runtime)
 decant_test(unit claims_entry SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/fault.c LINK decant_claims)
 target_link_options(test_claims_entry PRIVATE -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
 
@@ -24,4 +24,4 @@ decant_test(unit claims_grants LINK decant_claims
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/tool.c ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c)
 target_compile_definitions(test_claims_grants PRIVATE ADMISSION_YAML="${PROJECT_SOURCE_DIR}/deploy/cdi/admission.yaml"
     RELEASED_POLICY_YAML="${CMAKE_CURRENT_LIST_DIR}/data/released-clone-policy.yaml")
-decant_test(unit claims_classes LINK decant_agents SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c)
+decant_test(unit claims_classes LINK decant_shared SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c)

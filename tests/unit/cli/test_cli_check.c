@@ -14,8 +14,8 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "cli/check.h"
-#include "kube/yaml_tree.h"
+#include "cli/doctor/check.h"
+#include "kube/yaml_parse.h"
 #include "lib/rpc_certs.h"
 
 static char dir[] = "/tmp/dc-check-XXXXXX";

@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "cli/download.h"
+#include "cli/transfer/download.h"
 #include "lib/dir_fixture.h"
 
 /* --- The URL --- */

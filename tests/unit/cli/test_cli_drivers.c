@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/check_plugins.c, cli/check_storage.c, cli/locate.c: who fills which class, and where Decant is. */
+/* cli/check_plugins.c, cli/doctor/check_storage.c, cli/common/find_installation.c: who fills which class, and where Decant is. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,10 +11,10 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "cli/check.h"
-#include "cli/locate.h"
-#include "cli/storage_traits.h"
-#include "kube/yaml_tree.h"
+#include "cli/common/find_installation.h"
+#include "cli/doctor/check.h"
+#include "cli/doctor/storage_traits.h"
+#include "kube/yaml_parse.h"
 #include "runtime/storage/traits.h"
 
 static json_t *from(const char *text)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/finding.c: how findings are told. */
+/* cli/doctor/findings.c: how findings are told. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "cli/check.h"
+#include "cli/doctor/check.h"
 
 static void as_text_and_json(void **state)
 {

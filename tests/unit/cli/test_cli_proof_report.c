@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "cli/proof/proof.h"
-#include "cli/text.h"
+#include "cli/common/text_output.h"
+#include "cli/doctor/class_test/class_test.h"
 
 static bool report_contains(const char *expected)
 {

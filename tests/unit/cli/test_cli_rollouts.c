@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/check_rollouts.c: which unready pods stall the update of a DaemonSet on ten nodes. */
+/* cli/doctor/check_rollouts.c: which unready pods stall the update of a DaemonSet on ten nodes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "cli/check.h"
-#include "kube/yaml_tree.h"
+#include "cli/doctor/check.h"
+#include "kube/yaml_parse.h"
 
 #define PENDING "status: {phase: Pending}"
 #define READY(is, since)                                                    \

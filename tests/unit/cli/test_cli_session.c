@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/cluster_session.c: questions and answers over a scripted server, and exit codes. */
+/* cli/common/cluster_session.c: questions and answers over a scripted server, and exit codes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +13,7 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "cli/cluster_session.h"
+#include "cli/common/cluster_session.h"
 #include "lib/http_server.h"
 
 #define BODY(text) .body = (text), .len = sizeof(text) - 1

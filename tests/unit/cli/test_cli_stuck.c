@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "cli/check.h"
+#include "cli/doctor/check.h"
 
 #define NOW_MS      3600000
 #define LONG_AGO    "1970-01-01T00:10:00Z"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/* cli/gateway_client.c, cli/upload_file.c, cli/upload_claim.c, cli/forward.c: the parts of decant upload. */
+/* cli/transfer/gateway_client.c, cli/transfer/upload_file.c, cli/transfer/upload_pvc.c, cli/transfer/port_forward.c: the parts of decant upload. */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,8 +14,8 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "cli/locate.h"
-#include "cli/upload.h"
+#include "cli/common/find_installation.h"
+#include "cli/transfer/upload.h"
 #include "lib/http_server.h"
 
 #define BODY(text)  .body = (text), .len = sizeof(text) - 1

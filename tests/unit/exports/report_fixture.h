@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "exports/layout.h"
-#include "exports/push.h"
-#include "exports/serve.h"
+#include "exports/bucket_layout.h"
+#include "exports/export/download.h"
+#include "exports/export/push.h"
 
 #define REPORT_NOW "2026-01-31T12:00:00Z"
 

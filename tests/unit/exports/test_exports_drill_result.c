@@ -2,7 +2,7 @@
 /* test_exports_drill_result.c - when a restore test has succeeded, and what it may delete. */
 #include "lib/scene.h"
 
-#include "exports/drill_volume.h"
+#include "exports/backups/drill_volume.h"
 
 #define NAME "drill-e-1-0"
 #define OWNED(key, kind, owner)                                                            \

@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "exports/push.h"
-#include "exports/serve.h"
+#include "exports/export/download.h"
+#include "exports/export/push.h"
 
 struct world {
     struct dc_ex_observed volume;

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "exports/push.h"
+#include "exports/export/push.h"
 
 #define IS(fact)   dc_json_bool(s->objects, fact)
 #define TEXT(fact) dc_json_text_or_empty(s->objects, fact)

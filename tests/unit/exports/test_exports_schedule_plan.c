@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "exports/schedule.h"
+#include "exports/backups/schedule.h"
 
 /* The latest snapshot is stored, and there is nothing to do. */
 static struct dc_ex_scheduled calm(void)

@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "exports/application_objects.h"
-#include "kube/yaml_tree.h"
+#include "exports/export/related_manifests.h"
+#include "kube/yaml_parse.h"
 
 #define SET                                                                                 \
     "{kind: StatefulSet, metadata: {name: db}, spec: {selector: {matchLabels: {app: db}}, " \

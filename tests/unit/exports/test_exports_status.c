@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "exports/layout.h"
+#include "exports/bucket_layout.h"
 #include "lib/view_fixture.h"
 #include "report_fixture.h"
 

@@ -9,10 +9,10 @@
 #include <cmocka.h>
 
 #include "decant/cleanup.h"
-#include "exports/backups.h"
-#include "exports/layout.h"
-#include "exports/manifests.h"
-#include "exports/volume.h"
+#include "exports/backups/backup_list.h"
+#include "exports/bucket_layout.h"
+#include "exports/export/manifests.h"
+#include "exports/reader/volume.h"
 #include "recovery/volumes.h"
 #include "report_fixture.h"
 

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "exports/manifests.h"
+#include "exports/export/manifests.h"
 #include "lib/view_fixture.h"
 #include "report_fixture.h"
 

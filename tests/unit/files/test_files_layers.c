@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "archive/confined_tree.h"
+#include "archive/safe_paths.h"
 #include "base/num.h"
 #include "base/system/files.h"
 #include "base/text/buf.h"

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "net/address.h"
+#include "net/address_policy.h"
 
 #define LIST(...)         \
     (const char *const[]) \

@@ -10,7 +10,7 @@
 
 #include "base/num.h"
 #include "net/http.h"
-#include "net/request.h"
+#include "net/http_internal.h"
 
 static void certificates(void **state)
 {

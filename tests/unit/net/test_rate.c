@@ -9,7 +9,7 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "net/request.h"
+#include "net/http_internal.h"
 
 static void no_limit(void **state)
 {

@@ -17,7 +17,7 @@
 #include "base/num.h"
 #include "lib/skip.h"
 #include "lib/tool.h"
-#include "net/address.h"
+#include "net/address_policy.h"
 #include "node/address_policy.h"
 
 static bool allowed(const struct dc_source_spec *spec, const char *address)

@@ -12,7 +12,7 @@
 
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
-#include "rpc/released_export.h"
+#include "rpc/legacy_export.h"
 
 enum { DATA = 900000, SIZE = 8 << 20 };
 #define ID "export-1"

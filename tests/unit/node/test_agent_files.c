@@ -15,7 +15,7 @@
 #include "decant/cleanup.h"
 #include "lib/image.h"
 #include "lib/skip.h"
-#include "node/fill/work_folder.h"
+#include "node/fill/work_directory.h"
 #include "rpc/rpc.h"
 
 #define COMMIT "1111111111111111111111111111111111111111"

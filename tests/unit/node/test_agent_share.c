@@ -9,11 +9,11 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "confine/confine.h"
 #include "decant/err.h"
 #include "lib/image.h"
 #include "node/tasks/tasks.h"
 #include "rpc/rpc.h"
+#include "sandbox/sandbox.h"
 
 #define IMAGE_BYTES (4u << 20)
 /* The server pauses here, so that a busy machine can start all fills before the download ends. */

@@ -9,7 +9,6 @@
 
 #include "base/crypto/digest.h"
 #include "base/time/clock.h"
-#include "confine/confine.h"
 #include "decant/agent.h"
 #include "decant/err.h"
 #include "lib/image.h"
@@ -17,6 +16,7 @@
 #include "node/tasks/tasks.h"
 #include "rpc/rpc.h"
 #include "rpc/rpc_client.h"
+#include "sandbox/sandbox.h"
 
 #define UPLOAD "ns/up"
 

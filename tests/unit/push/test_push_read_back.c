@@ -10,8 +10,8 @@
 #include <cmocka.h>
 
 #include "lib/http_server.h"
-#include "push/folder.h"
-#include "push/written.h"
+#include "push/store_directory.h"
+#include "push/write_and_verify.h"
 
 enum { SIZE = 300000 };
 static char body[SIZE + 1];

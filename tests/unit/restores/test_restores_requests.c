@@ -13,7 +13,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "kube/status.h"
+#include "kube/response_status.h"
 #include "lib/view_fixture.h"
 #include "restores/restores.h"
 

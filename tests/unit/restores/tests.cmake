@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module restores_plan restores_begin restores_observe restores_revisions restores_requests)
+foreach(module restores_plan restores_initial_status restores_observe restores_vm_revisions restores_requests)
     decant_test(unit ${module} LINK decant_restores SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c)
 endforeach()
 decant_scene_test(restores_volumes decant_restores)

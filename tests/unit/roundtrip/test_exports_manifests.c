@@ -11,7 +11,7 @@
 
 #include "base/num.h"
 #include "base/volume/claim_size.h"
-#include "exports/manifests.h"
+#include "exports/export/manifests.h"
 #include "unit/exports/report_fixture.h"
 
 /* With ' for ". */

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "snapshots/begin.h"
+#include "snapshots/initial_status.h"
 
 #define POD(name, phase, notes)                                               \
     "{\"metadata\":{\"name\":\"" name "\",\"annotations\":{" notes            \

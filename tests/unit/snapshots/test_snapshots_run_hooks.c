@@ -13,7 +13,7 @@
 
 #include "base/num.h"
 #include "base/time/clock.h"
-#include "kube/exec.h"
+#include "kube/pod_exec.h"
 #include "snapshots/run_hooks.h"
 
 enum { PODS = 2, LIMIT_S = 10, TIMEOUT_S = 30, COMMANDS = 16, TIMERS = 4 };

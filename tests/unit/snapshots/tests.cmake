@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module snapshots_workload snapshots_begin snapshots_freeze snapshots_group snapshots_group_plan snapshots_hooks snapshots_plan snapshots_objects snapshots_references snapshots_schedule_plan)
+foreach(module snapshots_workload snapshots_initial_status snapshots_freeze snapshots_group snapshots_group_plan snapshots_hooks snapshots_plan snapshots_objects snapshots_references snapshots_schedule_plan)
     decant_test(unit ${module} LINK decant_snapshots)
 endforeach()
 decant_test(unit snapshots_observe LINK decant_snapshots SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/view_fixture.c)

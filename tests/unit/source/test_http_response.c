@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "source/http_response.h"
+#include "source/http/response.h"
 
 #define V1   "\"v1\""
 #define DATE "Mon, 01 Jan 2024 00:00:00 GMT"

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "source/version.h"
+#include "source/http/file_version.h"
 
 #define MONDAY  "Mon, 01 Jan 2024 00:00:00 GMT"
 #define TUESDAY "Tue, 02 Jan 2024 00:00:00 GMT"

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 decant_test(unit http_response LINK decant_source)
 decant_test(unit source_version LINK decant_source)
-decant_test(unit ahead_width LINK decant_source)
-decant_test(unit sibling LINK decant_source)
+decant_test(unit source_connection_tuner LINK decant_source)
+decant_test(unit sibling_file LINK decant_source)
 decant_test(unit source_ring LINK decant_source)
 decant_test(unit source_file LINK decant_source)
 target_link_options(test_source_file PRIVATE -Wl,--wrap=lseek) # counted
@@ -22,7 +22,7 @@ target_link_options(test_source_faults PRIVATE
 decant_test(unit receive_buffer LINK decant_source)
 decant_test(unit source_http
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c source_fixture.c LINK decant_source)
-decant_test(unit source_ahead
+decant_test(unit parallel_ranges
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c source_fixture.c LINK decant_source)
 decant_test(unit source_restart
     SOURCES ${PROJECT_SOURCE_DIR}/tests/lib/http_server.c source_fixture.c LINK decant_source)

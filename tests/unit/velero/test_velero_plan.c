@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "base/num.h"
-#include "velero/cluster.h"
-#include "velero/related.h"
+#include "velero/api_client.h"
+#include "velero/related_objects.h"
 #include "velero/restore.h"
 
 #define CLAIM(meta, spec, status)                                                            \

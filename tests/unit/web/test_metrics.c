@@ -16,7 +16,7 @@
 #include "base/num.h"
 #include "lib/fault.h"
 #include "web/metrics.h"
-#include "web/process.h"
+#include "web/process_metrics.h"
 
 static const uint64_t bounds[] = {500000000, 1000000000, 2500000000};
 

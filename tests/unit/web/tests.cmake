@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-foreach(module metrics web web_text)
+foreach(module metrics http_server web_prometheus_text)
     decant_test(unit ${module} LINK decant_web)
 endforeach()
 # ${PROJECT_SOURCE_DIR}/tests/unit/node/tests.cmake and control.cmake have made the other two; all make allocations fail.
@@ -8,9 +8,9 @@ foreach(module metrics node_metrics claims_metrics)
     target_link_options(test_${module} PRIVATE
         -Wl,--wrap=malloc -Wl,--wrap=calloc -Wl,--wrap=strdup)
 endforeach()
-set_tests_properties(unit/web PROPERTIES
+set_tests_properties(unit/http_server PROPERTIES
     ENVIRONMENT "TSAN_OPTIONS=ignore_noninstrumented_modules=1")
-target_link_options(test_web PRIVATE -Wl,--wrap=dc_clock_ns -Wl,--wrap=socket)
+target_link_options(test_http_server PRIVATE -Wl,--wrap=dc_clock_ns -Wl,--wrap=socket)
 
 # The pages as others read them; the programs' own, as the manual describes them.
 add_dependencies(test_metrics test_node_metrics test_claims_metrics)

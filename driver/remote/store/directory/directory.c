@@ -17,8 +17,8 @@
 #include "base/text/text.h"
 #include "decant/cleanup.h"
 #include "decant/source.h"
-#include "location/kinds.h"
-#include "net/call.h"
+#include "location/source_kinds.h"
+#include "net/retrying_call.h"
 
 #define PIECE ((size_t)DC_MIB)
 

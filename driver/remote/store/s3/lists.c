@@ -16,7 +16,7 @@
 #include "base/time/clock.h"
 #include "decant/cleanup.h"
 #include "decant/err.h"
-#include "net/call.h"
+#include "net/retrying_call.h"
 #include "net/url.h"
 #include "store/object.h"
 #include "store/s3/s3.h"

@@ -13,7 +13,7 @@
 #include "base/time/clock.h"
 #include "bucket/session.h"
 #include "decant/cleanup.h"
-#include "location/kinds.h"
+#include "location/source_kinds.h"
 #include "net/url.h"
 
 #define PAGE_MAX (4 * DC_MIB) /* Room for a page of 1,000 fully escaped keys of 1,024 bytes. */

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * catalogue/ancestry.c - compares the lineages of backups and finds the last backup of each
+ * history.
+ */
+#include "catalogue/ancestry.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text/text_list.h"
+#include "base/time/clock.h"
+#include "base/time/retention.h"
+
+struct dc_lineage dc_backup_lineage(const struct dc_backup *b, const char *volume)
+{
+    return dc_lineage_parse(json_string_value(json_object_get(b->lineages, volume)));
+}
+
+bool dc_backup_is_up_to(const struct dc_catalogue *c, const struct dc_backup *b,
+                        const char *limit)
+{
+    if (!limit[0] || !dc_backup_shares_schedule(b->name, limit))
+        return false;
+    const struct dc_backup *listed = dc_catalogue_find(c, limit);
+    return listed ? b <= listed : b->time_s <= dc_retention_time_of(limit);
+}
+
+/* Adopting or pruning the backups of several owners together makes them one series. */
+static bool shares_owner(const struct dc_backup *later, const struct dc_backup *earlier)
+{
+    return !earlier->owner.owner[0] || (later->is_ours && earlier->is_ours) ||
+           strcmp(later->owner.owner, earlier->owner.owner) == 0;
+}
+
+bool dc_descent_continues(const struct dc_catalogue *c, const struct dc_backup *later,
+                          const struct dc_backup *earlier, const char *volume)
+{
+    if (!dc_json_texts_have(later->volumes, volume))
+        return false;
+    const struct dc_lineage is = dc_backup_lineage(later, volume),
+                            was = dc_backup_lineage(earlier, volume);
+
+    if (is.line[0] && was.line[0])
+        return strcmp(is.line, was.line) == 0 ||
+               dc_lineage_descends(&is, was.line, earlier->name);
+    if (is.from[0])
+        return dc_backup_is_up_to(c, earlier, is.from);
+    return !is.began_empty && shares_owner(later, earlier);
+}
+
+static bool is_candidate(const struct dc_backup *b, const struct dc_backup *last,
+                         const char *volume)
+{
+    return b->has_manifests && dc_json_texts_have(b->volumes, volume) &&
+           dc_backup_shares_schedule(b->name, last->name);
+}
+
+/*
+ * Returns whether a later backup continues b, or a restore chose another backup over it. b is
+ * then not offered again, even if retention keeps it.
+ */
+static bool is_superseded(const struct dc_catalogue *c, const struct dc_backup *b,
+                          const struct dc_backup *last, const char *volume)
+{
+    for (const struct dc_backup *later = b + 1; later <= last; later++) {
+        const struct dc_lineage l = dc_backup_lineage(later, volume);
+
+        if (is_candidate(later, last, volume) &&
+            (dc_descent_continues(c, later, b, volume) || dc_backup_is_up_to(c, b, l.latest)))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Appends b and its origin to text. Includes the start time, because the correct history may
+ * also have begun with an empty volume, on the workload's first day.
+ */
+static void describe_candidate(const struct dc_catalogue *c, const struct dc_backup *b,
+                               const char *volume, char text[DC_CANDIDATES_SIZE])
+{
+    const struct dc_lineage l = dc_backup_lineage(b, volume);
+    const size_t len = strlen(text), room = DC_CANDIDATES_SIZE - len;
+    const struct dc_backup *first = c->backups;
+    char origin[sizeof "continues " + sizeof l.from] = "origin not recorded",
+                                             time[DC_RFC3339_SIZE];
+
+    while (first < b &&
+           !(is_candidate(first, b, volume) && dc_descent_continues(c, b, first, volume)))
+        first++;
+    dc_clock_rfc3339(first->time_s * 1000, false, time);
+    if (l.from[0])
+        (void)snprintf(origin, sizeof origin, "continues %s", l.from);
+    else if (l.line[0])
+        (void)snprintf(origin, sizeof origin, "%s before %s",
+                       l.began_empty ? "began empty" : "created", time);
+    if ((size_t)snprintf(text + len, room, "%s%s (%s)", len > 0 ? ", " : "", b->name, origin) >=
+        room)
+        memcpy(text + DC_CANDIDATES_SIZE - sizeof "...", "...", sizeof "...");
+}
+
+bool dc_descent_is_split(const struct dc_catalogue *c, const struct dc_backup *b,
+                         const char *volume, char ret[DC_CANDIDATES_SIZE])
+{
+    unsigned lines = 0;
+
+    ret[0] = '\0';
+    for (size_t i = (size_t)(b - c->backups) + 1; i-- > 0;) {
+        const struct dc_backup *other = &c->backups[i];
+
+        if (!is_candidate(other, b, volume) || is_superseded(c, other, b, volume))
+            continue;
+        describe_candidate(c, other, volume, ret);
+        lines++;
+    }
+    return lines > 1;
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * catalogue/ancestry.h - determines which backups descend from which, using the lineages in
+ * their markers. Does no I/O.
+ *
+ * A newer backup does not necessarily continue an older one: its volume may have started empty,
+ * or its cluster may have come back with old data. Backups without a lineage count as one
+ * history per owner.
+ */
+#pragma once
+
+#include "catalogue/catalogue.h"
+#include "chain/lineage.h"
+
+struct dc_lineage dc_backup_lineage(const struct dc_backup *b, const char *volume);
+
+/*
+ * Whether b is no later than the backup `limit` of its schedule, which may have been deleted.
+ */
+bool dc_backup_is_up_to(const struct dc_catalogue *c, const struct dc_backup *b,
+                        const char *limit);
+
+/* Returns whether the volume's data in `later` descends from its data in `earlier`. */
+bool dc_descent_continues(const struct dc_catalogue *c, const struct dc_backup *later,
+                          const struct dc_backup *earlier, const char *volume);
+
+#define DC_CANDIDATES_SIZE 300
+
+/*
+ * Returns whether the schedule's backups up to b contain several diverging histories of the
+ * volume that no restore has chosen between. If so, ret describes the last backup of each.
+ */
+bool dc_descent_is_split(const struct dc_catalogue *c, const struct dc_backup *b,
+                         const char *volume, char ret[DC_CANDIDATES_SIZE]);

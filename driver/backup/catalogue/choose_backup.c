@@ -1,0 +1,317 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * catalogue/choose_backup.c - finds the latest backup of a volume, or verifies that there is
+ * none.
+ */
+#include "catalogue/choose_backup.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text/text_list.h"
+#include "base/time/clock.h"
+#include "catalogue/ancestry.h"
+
+int dc_catalogue_last_good(struct dc_catalogue *c, struct dc_backup *b,
+                           const struct dc_backup **ret, struct dc_err *err)
+{
+    const char *name = b->name;
+
+    for (*ret = NULL; !*ret && b > c->backups;) {
+        b--;
+        if (!b->has_manifests || !dc_backup_shares_schedule(b->name, name))
+            continue;
+        if (dc_catalogue_read(c, b, err) != 0)
+            return -1;
+        if (b->state == DC_BACKUP_COMPLETE && dc_backup_is_good(c, b))
+            *ret = b;
+    }
+    return 0;
+}
+
+static int refuse_backup(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
+{
+    const char *flaw = dc_backup_flaw(c, b)[0] ? dc_backup_flaw(c, b) : "it is partial";
+    const struct dc_backup *good;
+    char time[DC_RFC3339_SIZE];
+
+    if (b->state == DC_BACKUP_UNREADABLE)
+        return dc_backup_check_access(b, err);
+    if (dc_catalogue_last_good(c, b, &good, err) != 0)
+        return -1;
+    if (!good)
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "backup %s cannot be used, nor can an earlier one: %s", b->name, flaw);
+    dc_clock_rfc3339(good->time_s * 1000, false, time);
+    return dc_fail(err, DC_PRECONDITION, 0,
+                   "backup %s cannot be used: %.200s. The last complete one is %s; to restore "
+                   "it, set spec.backup.asOf to %s",
+                   b->name, flaw, good->name, time);
+}
+
+/* --- Verifying that no backup ever existed --- */
+
+static int refuse_hidden(void *schedule, const struct dc_object *v, struct dc_err *err)
+{
+    char name[DC_CHAIN_NAME + 1];
+
+    (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(v->name, "/"), v->name);
+    if (!dc_backup_is_of_schedule(name, *(const char **)schedule))
+        return 0;
+    return dc_fail(err, DC_PRECONDITION, 0,
+                   "somebody has deleted the backups, such as %s; recover them with decant "
+                   "backups recover --oldest-versions",
+                   name);
+}
+
+static int prove_unused(const struct dc_catalogue *c, const char *schedule, struct dc_err *err)
+{
+    const char *folder, *scheme = strstr(c->top.store->path, "://");
+    json_t *name;
+
+    if (strstr(scheme ? scheme + strlen("://") : c->top.store->path, "//"))
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "the path of the url contains \"//\". Remove one slash");
+    if (c->is_in_backup)
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "the url points to a single backup; use the url of its schedule");
+    json_object_foreach (c->deeper, folder, name)
+        if (dc_backup_is_of_schedule(json_string_value(name), schedule))
+            return dc_fail(err, DC_PRECONDITION, 0,
+                           "the backups of %s are below the url; add /%s to it", schedule,
+                           folder);
+    if (dc_folder_list_versions(&c->top, "", refuse_hidden, &schedule, err) == 0)
+        return 0;
+    /* DC_UNSUPPORTED only means that the store has no versioning. */
+    if (err->kind != DC_UNSUPPORTED)
+        return -1;
+    dc_err_clear(err);
+    return 0;
+}
+
+/* Whether the volume may have existed when b was taken. */
+static bool may_know(const struct dc_backup *b, const char *volume)
+{
+    return dc_json_texts_have(b->volumes, volume) || dc_json_texts_have(b->missing, volume) ||
+           (b->has_manifests && b->problem[0] && !b->owner.owner[0]);
+}
+
+static int prove_none(struct dc_catalogue *c, const struct dc_backup_wish *w,
+                      struct dc_err *err)
+{
+    const struct dc_backup *unfinished = NULL;
+    bool has_finished = false;
+
+    dc_catalogue_foreach (c, b) {
+        if (!dc_backup_is_of_schedule(b->name, w->schedule))
+            continue;
+        if (dc_catalogue_read(c, b, err) != 0)
+            return -1;
+        if (may_know(b, w->volume))
+            return dc_fail(err, DC_PRECONDITION, 0,
+                           "volume %s has no backup that can be used: %s is %s", w->volume,
+                           b->name,
+                           b->state == DC_BACKUP_COMPLETE ? "later than the requested time"
+                                                          : dc_backup_state_name(b));
+        has_finished |= b->has_manifests;
+        unfinished = b;
+    }
+    if (!has_finished && unfinished)
+        return dc_fail(err, DC_PRECONDITION, 0, "the only backups, such as %s, are unfinished",
+                       unfinished->name);
+    if (!w->allows_none)
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "no backup of %s at this url has volume %s; correct the Import, or set "
+                       "spec.backup.ifNone to Empty",
+                       w->schedule, w->volume);
+    if (!has_finished && w->has_stored)
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "a VolumeExport has stored backups of %s, and this url has none; "
+                       "correct the url or, to start empty, create that VolumeExport again",
+                       w->schedule);
+    return has_finished ? 0 : prove_unused(c, w->schedule, err);
+}
+
+static size_t count_up_to(const struct dc_catalogue *c, const char *name)
+{
+    const struct dc_backup *limit = dc_catalogue_find(c, name);
+
+    return limit && limit->has_manifests ? (size_t)(limit - c->backups) + 1 : c->n;
+}
+
+/* --- The workload's other volumes --- */
+
+struct sibling {
+    char volume[DC_CHAIN_NAME + 1];
+    struct dc_lineage lineage;
+};
+
+static struct sibling parse_sibling(const char *text)
+{
+    struct sibling s = {.lineage = dc_lineage_parse(strchr(text, ' '))};
+
+    (void)snprintf(s.volume, sizeof s.volume, "%.*s", (int)strcspn(text, " "), text);
+    return s;
+}
+
+static bool has_volume(const struct dc_backup *b, const struct dc_backup_wish *w)
+{
+    return b->has_manifests && dc_backup_is_of_schedule(b->name, w->schedule) &&
+           dc_json_texts_have(b->volumes, w->volume);
+}
+
+static bool is_backup_of(const struct dc_backup *b, const struct sibling *s)
+{
+    const struct dc_lineage l = dc_backup_lineage(b, s->volume);
+
+    return l.line[0] && strcmp(l.line, s->lineage.line) == 0;
+}
+
+/*
+ * Returns the backup that the sibling volume was restored from. Returns NULL if a later backup
+ * may also be consistent with the sibling, because it was taken from that sibling, does not
+ * include it, or is new and has no lineage.
+ */
+static struct dc_backup *find_shared(const struct dc_catalogue *c,
+                                     const struct dc_backup_wish *w, const struct sibling *s)
+{
+    struct dc_backup *from = dc_catalogue_find(c, s->lineage.from);
+
+    for (const struct dc_backup *b = from; b && b < c->backups + c->n; b++)
+        if (has_volume(b, w) &&
+            (is_backup_of(b, s) || !dc_json_texts_have(b->volumes, s->volume) ||
+             (!b->lineages && !dc_backup_is_up_to(c, b, s->lineage.latest))))
+            return NULL;
+    return from && has_volume(from, w) ? from : NULL;
+}
+
+/*
+ * Returns whether the volume was removed from the workload after b, for example by a
+ * scale-down.
+ */
+static bool has_left_after(const struct dc_catalogue *c, const struct dc_backup_wish *w,
+                           const struct dc_backup *b)
+{
+    while (++b < c->backups + c->n)
+        if (b->has_manifests && dc_backup_is_of_schedule(b->name, w->schedule))
+            return !has_volume(b, w);
+    return false;
+}
+
+static int check_sibling(const struct dc_catalogue *c, const struct dc_backup_wish *w,
+                         const struct dc_backup *b, const struct sibling *s, struct dc_err *err)
+{
+    const char *from = s->lineage.from;
+
+    if (!dc_json_texts_have(b->volumes, s->volume) || strcmp(from, b->name) == 0 ||
+        is_backup_of(b, s) || (dc_backup_is_up_to(c, b, from) && has_left_after(c, w, b)))
+        return 0;
+    return dc_fail(
+        err, DC_PRECONDITION, 0,
+        "backup %s does not match the PVC of volume %s, which %s%s. Delete that PVC to "
+        "restore both from one backup, which discards its data, or set spec.backup.allowMixed",
+        b->name, s->volume, from[0] ? "was restored from " : "started empty", from);
+}
+
+/* --- The choice --- */
+
+/* Returns the backup dictated by an already restored volume of the same workload, or NULL. */
+static struct dc_backup *follow_siblings(const struct dc_catalogue *c,
+                                         const struct dc_backup_wish *w, struct sibling *ret)
+{
+    for (size_t i = 0; i < w->siblings.n && w->as_of_s == 0 && !w->chosen[0]; i++) {
+        *ret = parse_sibling(w->siblings.item[i]);
+        struct dc_backup *b = find_shared(c, w, ret);
+        if (b)
+            return b;
+    }
+    return NULL;
+}
+
+const char *dc_catalogue_latest(const struct dc_catalogue *c, const struct dc_backup_wish *w)
+{
+    struct sibling s;
+    const bool follows = follow_siblings(c, w, &s) != NULL;
+
+    for (size_t i = count_up_to(c, follows ? s.lineage.latest : w->up_to); i-- > 0;)
+        if (c->backups[i].has_manifests &&
+            dc_backup_is_of_schedule(c->backups[i].name, w->schedule))
+            return c->backups[i].name;
+    return "";
+}
+
+static int check_usable(struct dc_catalogue *c, struct dc_backup *b, struct dc_err *err)
+{
+    if (dc_catalogue_read(c, b, err) != 0)
+        return -1;
+    return b->state == DC_BACKUP_COMPLETE && !dc_backup_flaw(c, b)[0]
+               ? 0
+               : refuse_backup(c, b, err);
+}
+
+static int find_latest(struct dc_catalogue *c, const struct dc_backup_wish *w,
+                       struct dc_backup **ret, struct dc_err *err)
+{
+    char candidates[DC_CANDIDATES_SIZE];
+    bool is_latest = true;
+
+    for (size_t i = count_up_to(c, w->up_to); !*ret && i-- > 0;) {
+        struct dc_backup *b = &c->backups[i];
+
+        if (!b->has_manifests || !dc_backup_is_of_schedule(b->name, w->schedule) ||
+            (w->as_of_s > 0 && b->time_s > w->as_of_s))
+            continue;
+        if (dc_catalogue_read(c, b, err) != 0)
+            return -1;
+        /*
+         * Even a damaged backup's marker shows that a new replica's volume was not part of it.
+         */
+        if ((!is_latest || dc_backup_damage(b)[0]) && !may_know(b, w->volume))
+            continue;
+        if (check_usable(c, b, err) != 0)
+            return -1;
+        *ret = has_volume(b, w) ? b : NULL;
+        is_latest = false;
+    }
+    if (!*ret)
+        return prove_none(c, w, err);
+    if (!dc_descent_is_split(c, *ret, w->volume, candidates))
+        return 0;
+    return dc_fail(err, DC_PRECONDITION, 0,
+                   "the backups of this volume have different histories. Set spec.backup.name "
+                   "in the Import to one of: %s",
+                   candidates);
+}
+
+int dc_catalogue_choose(struct dc_catalogue *c, const struct dc_backup_wish *w,
+                        struct dc_backup **ret, struct dc_err *err)
+{
+    struct sibling s;
+
+    *ret = NULL;
+    if (dc_catalogue_read_marks(c, w->schedule, c->n, err) != 0)
+        return -1;
+    struct dc_backup *b =
+        w->chosen[0] ? dc_catalogue_find(c, w->chosen) : follow_siblings(c, w, &s);
+    struct dc_backup_wish rest = *w;
+
+    if (w->chosen[0] &&
+        (!b || !b->has_manifests || !dc_backup_is_of_schedule(b->name, w->schedule)))
+        return dc_fail(
+            err, DC_PRECONDITION, 0,
+            "schedule %s has no finished backup %s. Correct or remove spec.backup.name",
+            w->schedule, w->chosen);
+    if (b && !has_volume(b, w)) {
+        rest.up_to = b->name;
+        b = NULL;
+    }
+    if ((b ? check_usable(c, b, err) : find_latest(c, &rest, &b, err)) != 0)
+        return -1;
+    for (size_t i = 0; b && i < w->siblings.n; i++) {
+        s = parse_sibling(w->siblings.item[i]);
+        if (check_sibling(c, w, b, &s, err) != 0)
+            return -1;
+    }
+    *ret = b;
+    return 0;
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * catalogue/choose_backup.h - chooses the backup to use for populating a PVC or for a test
+ * restore.
+ *
+ * A bad backup is never silently replaced by an older one. "No backup exists" requires positive
+ * evidence, because a volume that wrongly starts empty is backed up too, and its backups would
+ * expire the good ones.
+ */
+#pragma once
+
+#include "catalogue/retention_decision.h"
+
+/* Criteria for choosing a backup. Strings are borrowed and never NULL. */
+struct dc_backup_wish {
+    const char *schedule, *volume;
+    const char *up_to;  /* Ignore backups newer than the one with this name, if it exists. */
+    int64_t as_of_s;    /* Ignore backups newer than this time, unless it is 0. */
+    const char *chosen; /* The backup that the user selected by name, or "". */
+    /* The workload's other restored volumes, each as "NAME LINEAGE". */
+    struct dc_names siblings;
+    bool allows_none;
+    bool has_stored; /* the schedule is known to have stored a backup */
+};
+
+/*
+ * Chooses a backup. Sets *ret to NULL if the volume has never been backed up. Fails with
+ * DC_PRECONDITION if the user must decide, as the message explains.
+ */
+int dc_catalogue_choose(struct dc_catalogue *c, const struct dc_backup_wish *w,
+                        struct dc_backup **ret, struct dc_err *err);
+
+/*
+ * After dc_catalogue_choose(), returns the name of the newest finished backup that it
+ * considered, or "".
+ */
+const char *dc_catalogue_latest(const struct dc_catalogue *c, const struct dc_backup_wish *w);
+
+/*
+ * Sets *ret to the newest complete, healthy backup of the same schedule before b, or to NULL.
+ */
+int dc_catalogue_last_good(struct dc_catalogue *c, struct dc_backup *b,
+                           const struct dc_backup **ret, struct dc_err *err);

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * catalogue/restore_test_result.c - reads and writes the test restore result stored with a
+ * backup.
+ */
+#include "catalogue/restore_test_result.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "chain/backup_names.h"
+#include "push/owner_marker.h"
+#include "push/write_and_verify.h"
+
+#define FIRST_LINE "decant-drill 1\n"
+
+void dc_verdict_parse(const char *text, struct dc_verdict *ret)
+{
+    *ret = (struct dc_verdict){.is_suspect = true};
+    if (!dc_mark_is_whole(text, FIRST_LINE))
+        return;
+    ret->tried_s = dc_mark_time(text, "\ntried ");
+    ret->restored_s = dc_mark_time(text, "\nrestored ");
+    ret->is_suspect = !strstr(text, "\nsuspect 0\n");
+    dc_mark_line(text, "\ndamage ", ret->damage, sizeof ret->damage);
+}
+
+int dc_verdict_write(const struct dc_store_folder *f, const struct dc_verdict *v,
+                     struct dc_err *err)
+{
+    dc_autobuf struct dc_buf text = DC_BUF(DC_KIB);
+
+    (void)dc_buf_addf(&text, FIRST_LINE "tried %" PRId64 "\nrestored %" PRId64 "\nsuspect %d",
+                      v->tried_s, v->restored_s, v->is_suspect);
+    dc_mark_add_line(&text, "\ndamage ", v->damage);
+    if (dc_mark_end(&text, err) != 0)
+        return -1;
+    return dc_put_text(f, &text, &(struct dc_written){.name = DC_BACKUP_VERDICT}, err);
+}

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * catalogue/restore_test_result.h - the result of a backup's test restores (drills), stored in
+ * DC_BACKUP_VERDICT:
+ *
+ *   decant-drill 1
+ *   tried SECONDS
+ *   restored SECONDS
+ *   suspect 0|1
+ *   damage TEXT
+ *   end
+ */
+#pragma once
+
+#include "push/store_directory.h"
+
+/* Zeroed if the backup has never been tested. Times are Unix times, or 0 for never. */
+struct dc_verdict {
+    int64_t tried_s, restored_s;
+    bool is_suspect;  /* Another backup in the same chain is damaged. */
+    char damage[300]; /* Description of the damage found, or "". */
+};
+
+/*
+ * Parses a stored result. Truncated text or a newer format might have reported damage, so it
+ * marks the backup as suspect.
+ */
+void dc_verdict_parse(const char *text, struct dc_verdict *ret);
+int dc_verdict_write(const struct dc_store_folder *f, const struct dc_verdict *v,
+                     struct dc_err *err);

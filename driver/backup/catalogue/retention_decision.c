@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * catalogue/retention_decision.c - applies the retention policy and all other reasons to keep a
+ * backup.
+ */
+#include "catalogue/retention_decision.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text/text_list.h"
+#include "catalogue/ancestry.h"
+
+/*
+ * An unfinished backup counts as abandoned after this long without a write. Listings do not
+ * show uploads in progress, so allow as long as a schedule would.
+ */
+#define SILENT_S (24 * 3600)
+
+bool dc_names_have(struct dc_names names, const char *name)
+{
+    return name[0] && dc_texts_have(names.item, names.n, name);
+}
+
+bool dc_outdated_is_sound(const struct dc_catalogue *c, const struct dc_backup *b)
+{
+    return b->is_ours && dc_backup_is_good(c, b);
+}
+
+/* --- Reasons to keep a backup itself --- */
+
+static bool has_later_copy(const struct dc_catalogue *c, const struct dc_backup *b,
+                           const char *volume)
+{
+    for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
+        if (dc_outdated_is_sound(c, later) && dc_descent_continues(c, later, b, volume))
+            return true;
+    return false;
+}
+
+json_t *dc_outdated_last_copies(const struct dc_catalogue *c, const struct dc_backup *b)
+{
+    dc_autojson json_t *names = json_array();
+    json_t *volume;
+    size_t i;
+
+    json_array_foreach (b->has_manifests ? b->volumes : NULL, i, volume)
+        if (!has_later_copy(c, b, json_string_value(volume)) &&
+            json_array_append(names, volume) != 0)
+            return NULL;
+    return dc_steal(names);
+}
+
+static bool is_last_copy(const struct dc_keeping *k, const struct dc_catalogue *c,
+                         const struct dc_backup *b)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (b->volumes, i, volume)
+        if (!dc_names_have(k->volumes_to_forget, json_string_value(volume)) &&
+            !has_later_copy(c, b, json_string_value(volume)))
+            return true;
+    return false;
+}
+
+/*
+ * Returns whether an unfinished backup was abandoned. An owner writes one backup at a time, so
+ * a newer finished one is evidence of that.
+ */
+static bool is_given_up(const struct dc_keeping *k, const struct dc_catalogue *c,
+                        const struct dc_backup *b)
+{
+    if (k->is_owner)
+        return dc_retention_has_rule(&k->rules);
+    for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
+        if (dc_backup_is_finished(later) && later->stored_s > b->stored_s &&
+            strcmp(later->owner.owner, b->owner.owner) == 0)
+            return b->stored_s > 0 && k->now_s - b->stored_s > SILENT_S;
+    return false;
+}
+
+/*
+ * Returns the reason to keep b, or NULL. `rules` holds its DC_KEPT_* flags from the retention
+ * policy.
+ */
+static const char *find_reason(const struct dc_keeping *k, const struct dc_catalogue *c,
+                               const struct dc_backup *b, unsigned rules)
+{
+    if (b->held)
+        return "held";
+    if (b->state == DC_BACKUP_UNREADABLE)
+        return "cannot be read";
+    if (!b->is_ours)
+        return b->owner.owner[0] ? "another owner" : "no owner's mark";
+    if (b->state == DC_BACKUP_UNREAD)
+        return "not read";
+    if (dc_names_have(k->in_use, b->name))
+        return "in use";
+    if (b->state == DC_BACKUP_UNFINISHED)
+        return is_given_up(k, c, b) ? NULL : "may be being written";
+    if (rules & DC_KEPT_LAST)
+        return "last";
+    for (unsigned period = 0; period < DC_PERIODS; period++)
+        if (rules & 1u << period)
+            return dc_retention_reason(period);
+    /*
+     * If the key was replaced by accident, the old key may be the only one that the user has
+     * saved.
+     */
+    if (b->state == DC_BACKUP_UNOPENED && !dc_names_have(k->keys_to_forget, b->key) &&
+        !dc_names_have(k->keys_to_forget, b->name))
+        return "needs another key";
+    return is_last_copy(k, c, b) ? "last copy of a volume" : NULL;
+}
+
+/* --- Dependencies between backups --- */
+
+/*
+ * Returns whether `earlier` is the finished backup that directly precedes `later` in its
+ * schedule.
+ */
+static bool follows(const struct dc_backup *later, const struct dc_backup *earlier)
+{
+    for (const struct dc_backup *b = later; b > earlier;) {
+        b--;
+        if (b->state != DC_BACKUP_UNFINISHED && b->state != DC_BACKUP_GONE &&
+            dc_backup_shares_schedule(b->name, later->name))
+            return b == earlier;
+    }
+    return false;
+}
+
+static bool may_need(const struct dc_keeping *k, const struct dc_backup *later,
+                     const struct dc_backup *earlier)
+{
+    if (later->state == DC_BACKUP_GONE)
+        return false;
+    if (dc_backup_needs(later, earlier))
+        return true;
+    /*
+     * An unfinished backup may have no index yet. If its marker is too old to record a base,
+     * assume that it needs the previous backup.
+     */
+    if (later->state == DC_BACKUP_UNFINISHED)
+        return later->record.time_s == 0 && follows(later, earlier);
+    return k->is_owner && later->is_ours && later->is_incremental && follows(later, earlier);
+}
+
+bool dc_outdated_is_needed(const struct dc_keeping *k, const struct dc_catalogue *c,
+                           const struct dc_backup *b)
+{
+    for (const struct dc_backup *later = b + 1; later < c->backups + c->n; later++)
+        if (may_need(k, later, b))
+            return true;
+    /* Two pushed backups can depend on each other, through different volumes. */
+    for (const struct dc_backup *earlier = c->backups; earlier < b; earlier++)
+        if (earlier->state != DC_BACKUP_GONE && dc_backup_needs(earlier, b))
+            return true;
+    return false;
+}
+
+/* --- The decision --- */
+
+static bool is_in_series(const struct dc_backup *b)
+{
+    return b->is_ours && b->state != DC_BACKUP_UNFINISHED;
+}
+
+/*
+ * Builds the input for dc_retention_apply(). An archived backup may not have been checked, so
+ * it never counts as the last good one.
+ */
+static size_t describe_series(const struct dc_catalogue *c, struct dc_retained *series)
+{
+    const struct dc_backup *last_good = c->backups;
+    size_t n = 0;
+
+    dc_catalogue_foreach (c, b)
+        if (dc_outdated_is_sound(c, b) && b->state == DC_BACKUP_COMPLETE && !b->is_archived)
+            last_good = b;
+    dc_catalogue_foreach (c, b)
+        if (is_in_series(b))
+            series[n++] = (struct dc_retained){.time_s = b->time_s,
+                                               .partial = json_array_size(b->missing) > 0,
+                                               .doubtful = !dc_outdated_is_sound(c, b) ||
+                                                           (b->is_archived && b > last_good)};
+    return n;
+}
+
+int dc_outdated_decide(const struct dc_keeping *k, struct dc_catalogue *c, struct dc_err *err)
+{
+    dc_autofree struct dc_retained *series = calloc(c->n + 1, sizeof *series);
+
+    if (!series)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of backups");
+    size_t n = describe_series(c, series);
+    dc_retention_apply(&k->rules, series, n);
+    for (size_t i = c->n; i-- > 0;) {
+        struct dc_backup *b = &c->backups[i];
+        const unsigned rules = is_in_series(b) ? series[--n].kept : 0;
+
+        b->periods = rules & ((1u << DC_PERIODS) - 1);
+        b->kept = find_reason(k, c, b, rules);
+        for (size_t later = i + 1; !b->kept && later < c->n; later++)
+            if (c->backups[later].kept && may_need(k, &c->backups[later], b))
+                b->kept = DC_OUTDATED_NEEDED;
+    }
+    return 0;
+}

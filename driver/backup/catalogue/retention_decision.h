@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * catalogue/retention_decision.h - decides which backups may be deleted, for schedules and for
+ * "decant backups prune".
+ *
+ * The decision does no I/O, and must be based on a freshly read catalogue. In case of doubt, a
+ * backup is kept.
+ */
+#pragma once
+
+#include "base/time/retention.h"
+#include "catalogue/catalogue.h"
+
+struct dc_names {
+    const char *const *item;
+    size_t n;
+};
+
+/* Always false for an empty name. */
+bool dc_names_have(struct dc_names names, const char *name);
+
+struct dc_keeping {
+    struct dc_retention rules;
+    struct dc_names volumes_to_forget; /* Volumes whose last backup may be deleted. */
+    /*
+     * Key or backup names. Matching backups may be deleted even though they cannot be
+     * decrypted.
+     */
+    struct dc_names keys_to_forget;
+    struct dc_names in_use; /* backups that are being read or written */
+    /*
+     * The caller is the backups' owner. It therefore knows that only `in_use` backups are being
+     * written. It also keeps chains without gaps, because their length determines when the next
+     * full backup is due.
+     */
+    bool is_owner;
+    int64_t now_s;
+};
+
+/* Sets `kept` and `periods` for each backup. All backups with `is_ours` must have been read. */
+int dc_outdated_decide(const struct dc_keeping *k, struct dc_catalogue *c, struct dc_err *err);
+
+/*
+ * Returns whether the backup is owned and has no known problem, so that it can replace another.
+ */
+bool dc_outdated_is_sound(const struct dc_catalogue *c, const struct dc_backup *b);
+/*
+ * Returns a new array of b's volumes that no later healthy, owned backup continues, or NULL if
+ * out of memory.
+ */
+json_t *dc_outdated_last_copies(const struct dc_catalogue *c, const struct dc_backup *b);
+
+#define DC_OUTDATED_NEEDED "needed by a later one"
+/*
+ * Returns whether any remaining backup depends on b. The store may refuse a deletion, so check
+ * this before each one, going from newest to oldest.
+ */
+bool dc_outdated_is_needed(const struct dc_keeping *k, const struct dc_catalogue *c,
+                           const struct dc_backup *b);

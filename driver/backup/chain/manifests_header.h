@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * chain/manifests_header.h - the comment header at the top of a backup's manifests.
+ *
+ *   # This backup is partial. It lacks these volumes: data, logs
+ *   # Free-form comments for whoever finds the backup
+ *   # Not in this backup: OBJECT: WHY
+ *   # Checksum of what follows: sha256:HEX
+ *   ---
+ *   YAML documents
+ *
+ * The first line appears only if a PVC is missing. There is one "Not in this backup" line per
+ * omitted object. The checksum covers all bytes after its line. Version 0.1.0 wrote no
+ * checksum.
+ */
+#pragma once
+#include "decant/err.h"
+
+#define DC_MANIFESTS_PARTIAL   "# This backup is partial. It lacks these volumes: "
+#define DC_MANIFESTS_CHECKSUM  "# Checksum of what follows: sha256:"
+#define DC_MANIFESTS_SEPARATOR "---\n"
+
+/* Flags a backup whose volumes were snapshotted one after another while in use. */
+#define DC_INDICATION_SEPARATE "SeparateSnapshots"
+#define DC_SEPARATE_TEXT                                                                   \
+    "its volumes were captured at different moments while in use, and may not match each " \
+    "other"
+
+/*
+ * Verifies the checksum and sets *ret to the first document. Fails with DC_CORRUPT without
+ * quoting the text.
+ */
+int dc_manifests_check_head(const char *text, const char **ret, struct dc_err *err);

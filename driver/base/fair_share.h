@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * base/fair_share.h - shares a limited resource between namespaces so that none can starve the
+ * others.
+ */
+#pragma once
+#include <stdbool.h>
+
+/* Returns whether two PVCs, given as "namespace/name", are in the same namespace. */
+bool dc_same_namespace(const char *claim, const char *other);
+/*
+ * Returns whether a namespace may take another slot when it holds `own` slots and `all` of
+ * `max` are in use. It may while more slots are free than it holds. A single namespace thus
+ * gets half and two get a third each, which leaves room for newcomers.
+ */
+bool dc_fair_room(unsigned own, unsigned all, unsigned max);

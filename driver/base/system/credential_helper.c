@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+/* base/system/credential_helper.c - start a program, and read what it prints. */
+#include "base/system/credential_helper.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/num.h"
+#include "base/time/clock.h"
+#include "decant/cleanup.h"
+
+#define ANSWER_MAX (1 * DC_MIB) /* Tokens are only a few KiB. */
+#define WAIT_MS    60000u       /* The user may have to log in interactively. */
+
+/*
+ * Spawns the program with an empty signal mask and default SIGPIPE, so that Ctrl-C stops it
+ * even if the caller blocks signals.
+ */
+static int start_program(const struct dc_child *p, int in, int out, pid_t *ret)
+{
+    posix_spawn_file_actions_t files;
+    posix_spawnattr_t attr;
+    sigset_t none, pipe_only;
+
+    sigemptyset(&none);
+    sigemptyset(&pipe_only);
+    sigaddset(&pipe_only, SIGPIPE);
+    (void)posix_spawn_file_actions_init(&files);
+    (void)posix_spawn_file_actions_adddup2(&files, out, STDOUT_FILENO);
+    if (in >= 0)
+        (void)posix_spawn_file_actions_adddup2(&files, in, STDIN_FILENO);
+    (void)posix_spawnattr_init(&attr);
+    (void)posix_spawnattr_setsigmask(&attr, &none);
+    (void)posix_spawnattr_setsigdefault(&attr, &pipe_only);
+    (void)posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+    int rc = posix_spawnp(ret, p->args[0], &files, &attr, p->args, p->env ? p->env : environ);
+    (void)posix_spawnattr_destroy(&attr);
+    (void)posix_spawn_file_actions_destroy(&files);
+    return rc;
+}
+
+/* Reads the child's output until end of file or the timeout. */
+static int read_output(int fd, struct dc_buf *ret, struct dc_err *err)
+{
+    uint64_t until = dc_clock_ns() + WAIT_MS * DC_NS_PER_MS;
+    struct pollfd p = {.fd = fd, .events = POLLIN};
+    char part[4096];
+
+    for (;;) {
+        uint64_t now = dc_clock_ns();
+        int got = now < until ? poll(&p, 1, (int)((until - now) / DC_NS_PER_MS) + 1) : 0;
+
+        if (got == 0)
+            return dc_fail(err, DC_TIMEOUT, 0, "no answer within %u s", WAIT_MS / 1000);
+        ssize_t n = got > 0 ? read(fd, part, sizeof part) : -1;
+        if (n == 0)
+            return 0;
+        if (n < 0 && errno != EINTR)
+            return dc_fail(err, DC_DENIED, errno, "its answer cannot be read");
+        if (n > 0 && !dc_buf_add(ret, part, (size_t)n))
+            return dc_fail(err, DC_CORRUPT, 0, "its answer is larger than %llu MiB",
+                           ANSWER_MAX / DC_MIB);
+    }
+}
+
+/* Returns the read end of a pipe that yields text and then end of file. */
+static int make_input(const char *text, int *ret, struct dc_err *err)
+{
+    const size_t len = strlen(text);
+    int fds[2];
+
+    if (len > PIPE_BUF || pipe2(fds, O_CLOEXEC) != 0)
+        return dc_fail(err, DC_INTERNAL, len > PIPE_BUF ? E2BIG : errno, "pipe");
+    dc_autoclose int to = fds[1];
+    *ret = fds[0];
+    return write(to, text, len) == (ssize_t)len ? 0 : dc_fail(err, DC_INTERNAL, errno, "pipe");
+}
+
+int dc_child_run(const struct dc_child *p, struct dc_buf *ret, struct dc_err *err)
+{
+    const char *hint = p->hint ? p->hint : "";
+    dc_autoclose int input = -1;
+    int fds[2], status = 0;
+    pid_t pid;
+
+    ret->max = ANSWER_MAX;
+    if (p->input && make_input(p->input, &input, err) != 0)
+        return -1;
+    if (pipe2(fds, O_CLOEXEC) != 0)
+        return dc_fail(err, DC_INTERNAL, errno, "pipe");
+    dc_autoclose int in = fds[0];
+    int rc = start_program(p, input, fds[1], &pid);
+    (void)close(fds[1]);
+    if (rc != 0)
+        return dc_fail(err, DC_NOT_FOUND, rc, "it cannot be started%s%s", hint[0] ? ": " : "",
+                       hint);
+    rc = read_output(in, ret, err);
+    if (rc != 0)
+        (void)kill(pid, SIGKILL);
+    while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
+        continue;
+    if (rc == 0 && !(WIFEXITED(status) && WEXITSTATUS(status) == 0))
+        return dc_fail(err, DC_DENIED, 0, "it has failed (%s %d)",
+                       WIFEXITED(status) ? "exit code" : "signal",
+                       WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
+    return rc;
+}
+
+void dc_child_output_done(struct dc_buf *b)
+{
+    if (b->data)
+        explicit_bzero(b->data, b->len);
+    dc_buf_free(b);
+}

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+/* base/volume/export_cancel.h - a callback for cancelling long-running export operations. */
+#pragma once
+#include <stdbool.h>
+
+#include "decant/err.h"
+
+struct dc_export_watch {
+    /*
+     * Called once per MiB or per file. Returns true to stop, and may set *err to report an
+     * error other than DC_CANCELLED.
+     */
+    bool (*stopped)(void *arg, struct dc_err *err);
+    void *arg;
+};
+
+/* Returns -1 and sets *err if the export must stop, otherwise 0. */
+static inline int dc_export_watch_check(const struct dc_export_watch *watch, struct dc_err *err)
+{
+    if (!watch->stopped(watch->arg, err))
+        return 0;
+    return err->kind != DC_OK ? -1 : dc_fail(err, DC_CANCELLED, 0, "the export has ended");
+}

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * archive/list_entries.h - lists a local tar or zip archive, to find out how much space it
+ * needs.
+ */
+#pragma once
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "decant/err.h"
+
+/* Return false to stop. */
+typedef bool dc_archive_visit_fn(void *arg, const char *path, uint64_t size);
+
+/* Call visit for each entry. A compressed tar is read completely. Moves the offset of fd. */
+int dc_archive_survey(int fd, dc_archive_visit_fn *visit, void *arg, struct dc_err *err);

@@ -1,0 +1,560 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * archive/safe_paths.c - creates files, directories and links strictly below one root
+ * directory.
+ */
+#include "archive/safe_paths.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/syscall.h>
+
+#include "archive/entry_path.h"
+#include "base/err.h"
+#include "base/error_advice.h"
+#include "base/num.h"
+#include "base/system/file_system.h"
+#include "base/system/files.h"
+#include "decant/cleanup.h"
+
+/* File systems that do not track blocks or inodes report a total of 0. */
+void tree_blame_storage(int dir, struct dc_err *err)
+{
+    struct statvfs fs;
+
+    /*
+     * EDQUOT means that the volume itself is full even if it shows free space, since CephFS
+     * counts holes against the quota.
+     */
+    if (!dc_err_is_full(err) || err->sys == EDQUOT || fstatvfs(dir, &fs) != 0)
+        return;
+    if ((fs.f_blocks == 0 || (uint64_t)fs.f_bavail * fs.f_frsize > DC_MIB) &&
+        (fs.f_files == 0 || fs.f_favail > 0))
+        (void)dc_err_set_remedy(err, DC_REMEDY_RETRY);
+}
+
+enum dc_err_kind tree_kind(int sys)
+{
+    switch (sys) {
+    case ENOSPC:
+    case EDQUOT:
+    case EFBIG:
+        return DC_NO_SPACE;
+    case EACCES:
+    case EPERM:
+        return DC_TARGET_DENIED;
+    case ENAMETOOLONG:
+    case EINVAL: /* The file system rejects this name or ID. */
+    case EILSEQ:
+    case ELOOP:
+        return DC_BAD_INPUT;
+    case EOPNOTSUPP:
+    case EMLINK:
+        return DC_UNSUPPORTED;
+    case ENOMEM:
+        return DC_NO_MEMORY;
+    default:
+        return DC_DEVICE;
+    }
+}
+
+enum dc_err_kind tree_source_kind(int sys)
+{
+    return tree_kind(sys) == DC_TARGET_DENIED ? DC_DENIED : tree_kind(sys);
+}
+
+int tree_blame_source(struct dc_err *err)
+{
+    if (err->kind == DC_TARGET_DENIED)
+        err->kind = DC_DENIED;
+    return -1;
+}
+
+/* NFSv4 returns EINVAL for an ID that the server cannot map. */
+bool tree_refuses_owner(int sys)
+{
+    return sys == EPERM || sys == EACCES || sys == EINVAL || sys == EOPNOTSUPP || sys == ENOSYS;
+}
+
+int tree_fail_owner(int sys, uid_t uid, gid_t gid, struct dc_err *err)
+{
+    (void)dc_fail(err, tree_refuses_owner(sys) ? DC_TARGET_DENIED : tree_kind(sys), sys,
+                  "cannot give it to %u:%u in the target", (unsigned)uid, (unsigned)gid);
+    if (tree_refuses_owner(sys))
+        dc_err_append(err, "; that takes root, and a server that squashes no users; or leave "
+                           "out " DC_OPTION_OR_FIELD("--owner", "owner"));
+    return -1;
+}
+
+int tree_flush_entry(const struct tree *t, int fd, struct dc_err *err)
+{
+    if (t->flushes_each && fsync(fd) != 0)
+        return dc_fail(err, tree_kind(errno), errno, "cannot flush the target");
+    return 0;
+}
+
+/*
+ * Reopens dir because fsync(2) rejects O_PATH descriptors. Returns -1 with errno set on
+ * failure.
+ */
+static int flush_directory(const struct tree *t, int dir)
+{
+    if (!t->flushes_each)
+        return 0;
+    dc_autoclose int fd = openat(dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return fd < 0 ? -1 : fsync(fd);
+}
+
+int tree_flush_directory(const struct tree *t, int dir, struct dc_err *err)
+{
+    if (flush_directory(t, dir) != 0)
+        return dc_fail(err, tree_kind(errno), errno, "cannot flush a directory of the target");
+    return 0;
+}
+
+int tree_flush_names(struct tree *t, struct dc_err *err)
+{
+    if (t->held_has_changed && tree_flush_directory(t, t->held, err) != 0)
+        return -1;
+    t->held_has_changed = false;
+    return 0;
+}
+
+int tree_close_file(const struct tree *t, int *fd, struct dc_err *err)
+{
+    if (tree_flush_entry(t, *fd, err) != 0)
+        return -1;
+    return close(dc_steal_fd(fd)) == 0
+               ? 0
+               : dc_fail(err, tree_kind(errno), errno, "cannot close it in the target");
+}
+
+static struct tree describe_tree(int root, const struct stat *st)
+{
+    return (struct tree){.root = root,
+                         .dev = st->st_dev,
+                         .held = -1,
+                         .flushes_each = !dc_fs_has(root, DC_FS_SYNCS)};
+}
+
+int tree_open(const char *directory, struct tree *ret, struct dc_err *err)
+{
+    dc_autoclose int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    struct stat st;
+
+    if (fd < 0 && errno == ENOENT)
+        return dc_fail(err, DC_NOT_FOUND, 0, "there is no directory %s; make it first",
+                       directory);
+    if (fd < 0 && errno == ENOTDIR)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s is not a directory; an archive is unpacked into one", directory);
+    if (fd < 0 || fstat(fd, &st) != 0)
+        return dc_fail(err, tree_kind(errno), errno, "open %s", directory);
+    *ret = describe_tree(dc_steal_fd(&fd), &st);
+    return 0;
+}
+
+int tree_open_below(int dir, const char *name, struct tree *ret, struct dc_err *err)
+{
+    dc_autoclose int fd = openat(dir, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    struct stat st;
+
+    if (fd < 0 || fstat(fd, &st) != 0)
+        return dc_fail(err, tree_kind(errno), errno, "open %s", name);
+    *ret = describe_tree(dc_steal_fd(&fd), &st);
+    return 0;
+}
+
+static void held_drop(struct tree *t)
+{
+    if (t->held >= 0)
+        (void)close(t->held);
+    t->held = -1;
+    t->held_has_changed = false;
+}
+
+void tree_close(struct tree *t)
+{
+    held_drop(t);
+    if (t->root >= 0)
+        (void)close(t->root);
+    t->root = -1;
+}
+
+/* Reports why a path could not be resolved. */
+static int way_fail(int sys, struct dc_err *err)
+{
+    if (sys == ENOTDIR || sys == ELOOP)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "its path leads through a link or a file, which is not followed; only "
+                       "directories may be on the way");
+    if (sys == ENOENT)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "its directory is not there; create the archive again");
+    if (sys == EXDEV)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "its path leads into another file system, which is mounted below the "
+                       "directory; unmount it first");
+    return dc_fail(err, tree_kind(sys), sys, "go to its directory");
+}
+
+/*
+ * Opens one path component, creating it if `make` is set. Returns the descriptor, or -1 with
+ * errno set.
+ */
+static int step_into(struct tree *t, int at, const char *name, bool make)
+{
+    enum { WAY = O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC };
+    struct stat st;
+    int fd = openat(at, name, WAY);
+
+    if (fd < 0 && errno == ENOENT && make) {
+        if ((mkdirat(at, name, 0755) != 0 && errno != EEXIST) || flush_directory(t, at) != 0)
+            return -1;
+        t->dirs_made++;
+        fd = openat(at, name, WAY);
+    }
+    if (fd < 0)
+        return -1;
+    if (fstat(fd, &st) != 0 || (st.st_dev != t->dev && !t->crosses)) {
+        (void)close(fd);
+        errno = EXDEV;
+        return -1;
+    }
+    return fd;
+}
+
+/* Opens a directory one path component at a time. */
+static int open_components(struct tree *t, const char *path, bool make, int *ret,
+                           struct dc_err *err)
+{
+    dc_autoclose int at = openat(t->root, ".", O_PATH | O_DIRECTORY | O_CLOEXEC);
+    char name[NAME_MAX + 1];
+
+    while (at >= 0 && *path) {
+        size_t n = strcspn(path, "/");
+
+        memcpy(name, path, n);
+        name[n] = '\0';
+        path += n + (path[n] == '/');
+        int next = step_into(t, at, name, make);
+        int sys = errno;
+        (void)close(at);
+        at = next;
+        errno = sys;
+    }
+    if (at < 0)
+        return way_fail(errno, err);
+    *ret = dc_steal_fd(&at);
+    return 0;
+}
+
+/* Opens the directory at path, with a single openat2(2) if possible. */
+static int dir_get(struct tree *t, const char *path, bool make, int *ret, struct dc_err *err)
+{
+    const struct open_how how = {
+        .flags = O_PATH | O_DIRECTORY | O_CLOEXEC,
+        .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_MAGICLINKS |
+                   (t->crosses ? 0 : RESOLVE_NO_XDEV),
+    };
+
+    if (!t->no_openat2) {
+        int fd = (int)syscall(SYS_openat2, t->root, *path ? path : ".", &how, sizeof how);
+
+        if (fd >= 0) {
+            *ret = fd;
+            return 0;
+        }
+        /* Old seccomp filters return EPERM for unknown system calls. */
+        t->no_openat2 = errno == ENOSYS || errno == EPERM;
+        /* EAGAIN means a concurrent rename, so fall back to the manual walk. */
+        if (!t->no_openat2 && errno != EAGAIN && !(errno == ENOENT && make))
+            return way_fail(errno, err);
+    }
+    return open_components(t, path, make, ret, err);
+}
+
+/*
+ * Opens and caches the parent directory of `path`, since the next entry is usually in the same
+ * one.
+ */
+static int open_parent_dir(struct tree *t, const char *path, size_t len, bool make,
+                           struct dc_err *err)
+{
+    int fd = -1;
+
+    if (t->held >= 0 && strlen(t->held_path) == len && memcmp(t->held_path, path, len) == 0)
+        return 0;
+    if (tree_flush_names(t, err) != 0)
+        return -1;
+    held_drop(t);
+    memcpy(t->held_path, path, len);
+    t->held_path[len] = '\0';
+    if (dir_get(t, t->held_path, make, &fd, err) != 0)
+        return -1;
+    t->held = fd;
+    return 0;
+}
+
+int tree_place(struct tree *t, const char *path, int *ret_dir, const char **ret_name,
+               struct dc_err *err)
+{
+    size_t parent = 0;
+    const char *name = entry_path_last(path, &parent);
+
+    if (!*name)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "it would replace the directory itself; only a directory may be named "
+                       "\".\"");
+    if (open_parent_dir(t, path, parent, true, err) != 0)
+        return -1;
+    *ret_dir = t->held;
+    *ret_name = name;
+    t->held_has_changed = true;
+    return 0;
+}
+
+int tree_find(struct tree *t, const char *path, int *ret_dir, const char **ret_name,
+              struct dc_err *err)
+{
+    size_t parent = 0;
+    const char *name = entry_path_last(path, &parent);
+
+    if (open_parent_dir(t, path, parent, false, err) != 0)
+        return -1;
+    *ret_dir = t->held;
+    *ret_name = *name ? name : ".";
+    return 0;
+}
+
+/* Removes any existing entry with this name. Fails for a directory. */
+static int remove_existing(int dir, const char *name, struct dc_err *err)
+{
+    if (unlinkat(dir, name, 0) == 0 || errno == ENOENT)
+        return 0;
+    if (errno == EISDIR)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "a directory of its name is there already, which is not replaced; "
+                       "unpack into an empty directory");
+    return dc_fail(err, tree_kind(errno), errno, "replace what was there");
+}
+
+static int place_clear(struct tree *t, const char *path, int *ret_dir, const char **ret_name,
+                       struct dc_err *err)
+{
+    if (tree_place(t, path, ret_dir, ret_name, err) != 0)
+        return -1;
+    return remove_existing(*ret_dir, *ret_name, err);
+}
+
+int tree_make_file(struct tree *t, const char *path, int *ret_fd, struct dc_err *err)
+{
+    const char *name = NULL;
+    int dir = -1;
+
+    if (place_clear(t, path, &dir, &name, err) != 0)
+        return -1;
+    int fd = openat(dir, name, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return dc_fail(err, tree_kind(errno), errno, "make the file");
+    *ret_fd = fd;
+    return 0;
+}
+
+int tree_make_symlink(struct tree *t, const char *path, const char *target, struct dc_err *err)
+{
+    const char *name = NULL;
+    int dir = -1;
+
+    if (place_clear(t, path, &dir, &name, err) != 0)
+        return -1;
+    if (symlinkat(target, dir, name) != 0)
+        return dc_fail(err, tree_kind(errno), errno, "make the symbolic link");
+    return 0;
+}
+
+int tree_make_node(struct tree *t, const char *path, mode_t type, dev_t dev, struct dc_err *err)
+{
+    const char *name = NULL;
+    int dir = -1;
+
+    if (place_clear(t, path, &dir, &name, err) != 0)
+        return -1;
+    if (mknodat(dir, name, type | 0600, dev) != 0)
+        return dc_fail(err, tree_kind(errno), errno, "make the device node or fifo");
+    return 0;
+}
+
+int tree_make_link(struct tree *t, const char *path, const char *to, struct dc_err *err)
+{
+    char show[ENTRY_PATH_SHOW], above[PATH_MAX];
+    dc_autoclose int from = -1;
+    const char *name = NULL;
+    struct stat st;
+    size_t parent = 0;
+    int dir = -1;
+
+    const char *old = entry_path_last(to, &parent);
+    memcpy(above, to, parent);
+    above[parent] = '\0';
+    if (dir_get(t, above, false, &from, err) != 0)
+        return dc_wrap(err, "a hard link to %s", entry_path_show(to, show));
+    int rc = fstatat(from, *old ? old : ".", &st, AT_SYMLINK_NOFOLLOW);
+    if (rc != 0 && errno != ENOENT)
+        return dc_fail(err, tree_kind(errno), errno, "look at %s", entry_path_show(to, show));
+    if (rc != 0 || S_ISDIR(st.st_mode))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "a hard link to %s, which is not a file that was unpacked before it; "
+                       "create the archive again",
+                       entry_path_show(to, show));
+    if (strcmp(path, to) == 0)
+        return dc_fail(err, DC_BAD_INPUT, 0, "a hard link to itself; create the archive again");
+    if (place_clear(t, path, &dir, &name, err) != 0)
+        return -1;
+    if (linkat(from, old, dir, name, 0) != 0)
+        return dc_fail(err, tree_kind(errno), errno, "make a hard link to %s",
+                       entry_path_show(to, show));
+    return 0;
+}
+
+int tree_make_dir(struct tree *t, const char *path, struct dc_err *err)
+{
+    const char *name = NULL;
+    struct stat st;
+    int dir = -1;
+
+    if (!*path)
+        return 0;
+    if (tree_place(t, path, &dir, &name, err) != 0)
+        return -1;
+    if (mkdirat(dir, name, 0700) == 0) {
+        t->dirs_made++;
+        return 0;
+    }
+    if (errno != EEXIST)
+        return dc_fail(err, tree_kind(errno), errno, "make the directory");
+    if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+        return dc_fail(err, tree_kind(errno), errno, "look at what is there");
+    if (S_ISDIR(st.st_mode))
+        return 0;
+    if (remove_existing(dir, name, err) != 0)
+        return -1;
+    if (mkdirat(dir, name, 0700) != 0)
+        return dc_fail(err, tree_kind(errno), errno, "make the directory");
+    return 0;
+}
+
+int tree_open_dir(struct tree *t, const char *path, int *ret_fd, struct dc_err *err)
+{
+    dc_autoclose int at = -1;
+
+    if (dir_get(t, path, false, &at, err) != 0)
+        return -1;
+    int fd = openat(at, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0)
+        return dc_fail(err, tree_kind(errno), errno, "open the directory");
+    *ret_fd = fd;
+    return 0;
+}
+
+/* --- Removing the leftovers of an earlier attempt --- */
+
+static bool is_kept(const char *name, const char *const *kept)
+{
+    for (; kept && *kept; kept++) {
+        if (strcmp(name, *kept) == 0)
+            return true;
+    }
+    return strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
+}
+
+enum step { STEP_EMPTY, STEP_DOWN, STEP_FAIL };
+
+/* Removes a file or empty directory. Returns false with errno set on failure. */
+static bool remove_entry(int dir, const char *name)
+{
+    if (unlinkat(dir, name, 0) == 0)
+        return true;
+    return (errno == EISDIR || errno == EPERM) && unlinkat(dir, name, AT_REMOVEDIR) == 0;
+}
+
+/* Removes entries until it finds a non-empty directory, which it opens as *ret_child. */
+static enum step clear_dir(DIR *d, const char *const *kept, int *ret_child, struct dc_err *err)
+{
+    struct dirent *e;
+
+    while (errno = 0, (e = readdir(d)) != NULL) {
+        if (is_kept(e->d_name, kept) || remove_entry(dirfd(d), e->d_name))
+            continue;
+        int sys = errno;
+        if (sys == ENOTEMPTY || sys == EEXIST)
+            *ret_child =
+                openat(dirfd(d), e->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+        else
+            *ret_child = -1;
+        if (*ret_child >= 0)
+            return STEP_DOWN;
+        (void)dc_fail(err, dc_file_kind(sys), sys,
+                      "cannot remove %s, which an earlier try has left in the target",
+                      e->d_name);
+        return STEP_FAIL;
+    }
+    if (errno == 0)
+        return STEP_EMPTY;
+    (void)dc_fail(err, DC_DEVICE, errno, "read a directory of the volume");
+    return STEP_FAIL;
+}
+
+static enum step clear_fd(int fd, const char *const *kept, int *ret_child, struct dc_err *err)
+{
+    int own = openat(fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *d = own < 0 ? NULL : fdopendir(own);
+
+    if (!d) {
+        int sys = errno;
+
+        dc_close_at(&own);
+        (void)dc_fail(err, DC_DEVICE, sys, "open a directory of the volume");
+        return STEP_FAIL;
+    }
+    enum step step = clear_dir(d, kept, ret_child, err);
+    (void)closedir(d);
+    return step;
+}
+
+/*
+ * Descends into the first non-empty directory and goes back up once it is empty, so descriptor
+ * and memory use do not grow with depth. Using ".." is safe because nothing else modifies the
+ * volume.
+ */
+int tree_clear(int root, const char *const *kept, struct dc_err *err)
+{
+    dc_autoclose int at = openat(root, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    uint64_t depth = 0;
+    int next = -1;
+
+    if (at < 0)
+        return dc_fail(err, DC_DEVICE, errno, "open the volume");
+    for (;;) {
+        switch (clear_fd(at, depth == 0 ? kept : NULL, &next, err)) {
+        case STEP_FAIL:
+            return -1;
+        case STEP_DOWN:
+            depth++;
+            break;
+        case STEP_EMPTY:
+            if (depth-- == 0)
+                return 0;
+            next = openat(at, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+            if (next < 0)
+                return dc_fail(err, DC_DEVICE, errno, "open a directory of the volume");
+            break;
+        }
+        (void)close(at);
+        at = next;
+    }
+}

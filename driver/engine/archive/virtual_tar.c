@@ -1,0 +1,640 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * archive/virtual_tar.c - presents a directory tree as a virtual tar file with random access.
+ */
+#include "archive/virtual_tar.h"
+
+#include <archive.h>
+#include <archive_entry.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fts.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "archive/entry_path.h"
+#include "archive/omitted_items.h"
+#include "archive/pack_entry.h"
+#include "archive/safe_paths.h"
+#include "base/num.h"
+#include "base/system/files.h"
+#include "decant/cleanup.h"
+#include "decant/err.h"
+
+/*
+ * One file's representation in the archive:
+ *
+ *   header and sparse map | data extents | zero padding to 512 bytes
+ */
+
+struct tar_entry {
+    struct archive_entry *entry;
+    int fd; /* Open for a regular file or directory, otherwise -1. */
+    char *head;
+    size_t head_len, head_cap;
+    bool has_head;       /* The header is complete. */
+    uint64_t data, size; /* Size of the data alone, and with header and padding. */
+};
+
+#define BLOCK 512u
+
+static la_ssize_t add_head(struct archive *a, void *arg, const void *data, size_t len)
+{
+    struct tar_entry *e = arg;
+
+    if (e->has_head)
+        return -1;
+    if (e->head_cap - e->head_len < len) {
+        size_t cap = DC_MAX(2 * e->head_cap, e->head_len + len);
+        char *more = realloc(e->head, cap);
+
+        if (!more) {
+            archive_set_error(a, ENOMEM, "out of memory");
+            return -1;
+        }
+        e->head = more;
+        e->head_cap = cap;
+    }
+    memcpy(e->head + e->head_len, data, len);
+    e->head_len += len;
+    return (la_ssize_t)len;
+}
+
+static void free_writer(struct archive **a)
+{
+    if (*a)
+        (void)archive_write_free(*a);
+}
+
+static bool is_ascii(const char *text)
+{
+    while (text && *text > 0)
+        text++;
+    return !text || !*text;
+}
+
+/*
+ * Returns whether all names are ASCII. Only other entries get hdrcharset=BINARY, because GNU
+ * tar warns about it.
+ */
+static bool has_plain_names(struct archive_entry *e)
+{
+    return is_ascii(archive_entry_pathname(e)) && is_ascii(archive_entry_symlink(e)) &&
+           is_ascii(archive_entry_hardlink(e));
+}
+
+/*
+ * Generates the header. libarchive emits the sparse map on the first data write, so do an empty
+ * one.
+ */
+static int make_head(struct tar_entry *e, struct dc_err *err)
+{
+    DC_AUTO(free_writer) struct archive *a = archive_write_new();
+
+    if (!a)
+        return dc_fail(err, DC_NO_MEMORY, 0, "a tar header");
+    bool made = archive_write_set_format_pax(a) == ARCHIVE_OK &&
+                (has_plain_names(e->entry) ||
+                 archive_write_set_options(a, "hdrcharset=BINARY") == ARCHIVE_OK) &&
+                archive_write_set_bytes_per_block(a, 0) == ARCHIVE_OK &&
+                archive_write_open(a, e, NULL, add_head, NULL) == ARCHIVE_OK &&
+                archive_write_header(a, e->entry) >= ARCHIVE_WARN &&
+                (e->fd < 0 || archive_write_data(a, "", 0) >= 0);
+    const char *text = archive_error_string(a);
+    /*
+     * Reject further output, since freeing the writer would emit zeros for the file's contents.
+     */
+    e->has_head = true;
+    if (made)
+        return 0;
+    return dc_fail(err, archive_errno(a) == ENOMEM ? DC_NO_MEMORY : DC_UNSUPPORTED, 0,
+                   "it cannot be packed: %s", text ? text : "no reason given");
+}
+
+static int take_file(struct tar_entry *e, const struct stat *st, struct dc_err *err)
+{
+    uint64_t size = (uint64_t)st->st_size;
+    la_int64_t at, len;
+
+    if (pack_holes(e->entry, e->fd, size, err) != 0)
+        return -1;
+    if (archive_entry_sparse_reset(e->entry) == 0) {
+        e->data = size;
+        return 0;
+    }
+    while (archive_entry_sparse_next(e->entry, &at, &len) == ARCHIVE_OK)
+        e->data += (uint64_t)len;
+    return 0;
+}
+
+static int describe(struct tar_entry *e, int dir, const char *name, const char *link,
+                    struct dc_left_out *left, struct dc_err *err)
+{
+    struct stat st;
+    char to[PATH_MAX];
+
+    if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
+        pack_open(dir, name, &st, &e->fd, err) != 0)
+        return err->kind != DC_OK ? -1 : dc_fail(err, DC_REMOTE, errno, "look at it");
+    pack_stat(e->entry, &st);
+    if (pack_attributes(e->entry, dir, name, link ? NULL : left, err) != 0)
+        return -1;
+    if (link) {
+        archive_entry_set_hardlink(e->entry, link);
+        archive_entry_set_size(e->entry, 0);
+    } else if (S_ISLNK(st.st_mode)) {
+        if (pack_symlink(dir, name, to, err) != 0)
+            return -1;
+        archive_entry_set_symlink(e->entry, to);
+    } else if (S_ISREG(st.st_mode)) {
+        return take_file(e, &st, err);
+    }
+    return 0;
+}
+
+/*
+ * Prepares the entry for `name` in dir, archived as `path`. `link` is the hard link target, or
+ * NULL. Omitted attributes go to `left`, which may be NULL.
+ *
+ * Fails with DC_CHANGED, DC_UNSUPPORTED, DC_NO_MEMORY, or DC_REMOTE for a read error. Close the
+ * entry even after a failure.
+ */
+static int tar_entry_open(int dir, const char *name, const char *path, const char *link,
+                          struct dc_left_out *left, struct tar_entry *ret, struct dc_err *err)
+{
+    *ret = (struct tar_entry){.entry = archive_entry_new(), .fd = -1};
+    if (!ret->entry)
+        return dc_fail(err, DC_NO_MEMORY, 0, "a tar header");
+    archive_entry_set_pathname(ret->entry, path);
+    if (describe(ret, dir, name, link, left, err) != 0 || make_head(ret, err) != 0)
+        return -1;
+    ret->size = ret->head_len + (ret->data + BLOCK - 1) / BLOCK * BLOCK;
+    return 0;
+}
+
+static void tar_entry_close(struct tar_entry *e)
+{
+    archive_entry_free(e->entry);
+    dc_close_at(&e->fd);
+    free(e->head);
+    *e = (struct tar_entry){.fd = -1};
+}
+
+/* --- Reading an entry --- */
+
+static int read_file(int fd, uint64_t at, char *to, size_t len, struct dc_err *err)
+{
+    size_t done = dc_file_read_at(fd, to, len, at);
+
+    if (done == len)
+        return 0;
+    if (errno == 0)
+        return dc_fail(err, DC_CHANGED, 0, "it became shorter while it was read");
+    return dc_fail(err, DC_REMOTE, errno, "read its bytes at %llu",
+                   (unsigned long long)(at + done));
+}
+
+/* Reads file data. off counts only data extents, not holes. */
+static int read_data(const struct tar_entry *e, uint64_t off, char *to, size_t len,
+                     struct dc_err *err)
+{
+    la_int64_t at = 0, has = 0;
+
+    if (archive_entry_sparse_reset(e->entry) == 0)
+        return read_file(e->fd, off, to, len, err);
+    while (len > 0 && archive_entry_sparse_next(e->entry, &at, &has) == ARCHIVE_OK) {
+        if (off >= (uint64_t)has) {
+            off -= (uint64_t)has;
+            continue;
+        }
+        size_t n = (size_t)DC_MIN(len, (uint64_t)has - off);
+        if (read_file(e->fd, (uint64_t)at + off, to, n, err) != 0)
+            return -1;
+        to += n;
+        len -= n;
+        off = 0;
+    }
+    return 0;
+}
+
+/* Reads len bytes at off. The range must lie within the entry. */
+static int tar_entry_read(const struct tar_entry *e, uint64_t off, char *to, size_t len,
+                          struct dc_err *err)
+{
+    size_t n = off < e->head_len ? (size_t)DC_MIN(len, e->head_len - off) : 0;
+
+    if (n > 0)
+        memcpy(to, e->head + off, n);
+    off += n;
+    to += n;
+    len -= n;
+    uint64_t at = off - e->head_len; /* This may wrap around, but only if len is 0. */
+    n = len > 0 && at < e->data ? (size_t)DC_MIN(len, e->data - at) : 0;
+    if (n > 0 && read_data(e, at, to, n, err) != 0)
+        return -1;
+    memset(to + n, 0, len - n);
+    return 0;
+}
+
+/* --- The tree --- */
+
+/* Memory limit for the file list, enough for over a million files. */
+#define INDEX_MAX (64 * DC_MIB)
+/* A tar archive ends with two blocks of zeros. */
+#define END_SIZE 1024u
+
+struct file {
+    uint64_t at; /* Offset in the archive. */
+    /* Index of the parent directory, which comes earlier. The root is its own parent. */
+    uint32_t parent;
+    uint32_t name; /* Offset of the name in `names`. */
+    uint32_t link; /* Offset of the hard link target in `names`, or 0. */
+    uint32_t head; /* Header size in 512-byte blocks. */
+};
+
+struct dc_tar_file {
+    struct tree root; /* Never modified after opening. */
+    struct file *files;
+    size_t n, cap;
+    char *names;
+    size_t names_len, names_cap;
+    uint64_t size;
+    struct dc_left_out left;
+};
+
+/* --- The list of files --- */
+
+static int grow(void **at, size_t *cap, size_t need, size_t each, struct dc_err *err)
+{
+    size_t n = DC_MAX(need, *cap * 2);
+
+    if (need <= *cap)
+        return 0;
+    if (need * each > INDEX_MAX)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the volume has too many files: their names take more than %llu MiB",
+                       (unsigned long long)(INDEX_MAX / DC_MIB));
+    void *more = realloc(*at, n * each);
+    if (!more)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
+    *at = more;
+    *cap = n;
+    return 0;
+}
+
+static int add_name(struct dc_tar_file *t, const char *name, uint32_t *ret, struct dc_err *err)
+{
+    size_t len = strlen(name) + 1;
+    void *names = t->names;
+
+    if (grow(&names, &t->names_cap, t->names_len + len, 1, err) != 0)
+        return -1;
+    t->names = names;
+    memcpy(t->names + t->names_len, name, len);
+    *ret = (uint32_t)t->names_len;
+    t->names_len += len;
+    return 0;
+}
+
+/*
+ * Builds the archive path of file i, such as "./sub/file". *ret_parent is the length of its
+ * parent path.
+ */
+static int make_path(const struct dc_tar_file *t, uint32_t i, char ret[PATH_MAX],
+                     size_t *ret_parent, struct dc_err *err)
+{
+    char *at = ret + PATH_MAX - 1;
+
+    *at = '\0';
+    for (const struct file *f = &t->files[i];; f = &t->files[f->parent]) {
+        const char *name = t->names + f->name;
+        size_t len = strlen(name);
+
+        if ((size_t)(at - ret) < len + 1)
+            return dc_fail(err, DC_UNSUPPORTED, 0, "a path has more than %d bytes", PATH_MAX);
+        at -= len;
+        memcpy(at, name, len);
+        if (f == &t->files[f->parent])
+            break;
+        *--at = '/';
+    }
+    memmove(ret, at, strlen(at) + 1);
+    const char *last = strrchr(ret, '/');
+    *ret_parent = last ? (size_t)(last - ret) : 0;
+    return 0;
+}
+
+/* Caches the last file's directory, since the next file is usually in the same one. */
+struct place {
+    int dir;
+    uint32_t parent;
+};
+
+static int open_dir(const struct dc_tar_file *t, const char *path, int *ret, struct dc_err *err)
+{
+    /* Use a copy, because tree_open_dir() may update `no_openat2`. */
+    struct tree root = t->root;
+    char clean[PATH_MAX];
+
+    if (entry_path_clean(path, clean, err) != 0)
+        return -1;
+    return tree_open_dir(&root, clean, ret, err) == 0 ? 0 : tree_blame_source(err);
+}
+
+static int open_file(const struct dc_tar_file *t, uint32_t i, struct place *p,
+                     struct dc_left_out *left, struct tar_entry *ret, struct dc_err *err)
+{
+    const struct file *f = &t->files[i];
+    char path[PATH_MAX], above[PATH_MAX];
+    size_t parent;
+
+    if (make_path(t, i, path, &parent, err) != 0)
+        return -1;
+    if (p->dir < 0 || p->parent != f->parent || i == 0) {
+        dc_close_at(&p->dir);
+        memcpy(above, path, parent);
+        memcpy(above + parent, "", 1);
+        if (open_dir(t, parent ? above : ".", &p->dir, err) != 0)
+            return -1;
+        p->parent = f->parent;
+    }
+    return tar_entry_open(p->dir, i == 0 ? "." : path + parent + 1, path,
+                          f->link ? t->names + f->link : NULL, left, ret, err) == 0
+               ? 0
+               : dc_wrap(err, "%s", path);
+}
+
+/* --- Scanning the tree --- */
+
+struct listing {
+    struct dc_tar_file *t;
+    struct pack_links links;
+    struct place place;
+    size_t top_len; /* Length of the root's path in fts_path. */
+};
+
+static int add_link(struct listing *l, const struct stat *st, struct file *f,
+                    struct dc_err *err)
+{
+    char path[PATH_MAX];
+    const char *first = NULL;
+    size_t parent;
+
+    if (S_ISDIR(st->st_mode) || st->st_nlink < 2)
+        return 0;
+    if (make_path(l->t, (uint32_t)(f - l->t->files), path, &parent, err) != 0 ||
+        pack_link(&l->links, st, path, &first, err) != 0)
+        return -1;
+    return first ? add_name(l->t, first, &f->link, err) : 0;
+}
+
+static int add_file(struct listing *l, FTSENT *found, struct dc_err *err)
+{
+    struct dc_tar_file *t = l->t;
+    struct tar_entry e = {.fd = -1};
+    void *files = t->files;
+    uint32_t i = (uint32_t)t->n;
+
+    if (grow(&files, &t->cap, t->n + 1, sizeof *t->files, err) != 0)
+        return -1;
+    t->files = files;
+    t->files[i] = (struct file){.at = t->size,
+                                .parent = i == 0 ? 0 : (uint32_t)found->fts_parent->fts_number};
+    found->fts_number = i;
+    if (add_name(t, i == 0 ? "." : found->fts_name, &t->files[i].name, err) != 0)
+        return -1;
+    t->n++;
+    if (add_link(l, found->fts_statp, &t->files[i], err) != 0)
+        return -1;
+    int rc = open_file(t, i, &l->place, &t->left, &e, err);
+    t->size += rc == 0 ? e.size : 0;
+    t->files[i].head = (uint32_t)(e.head_len / BLOCK);
+    tar_entry_close(&e);
+    return rc;
+}
+
+static bool is_left_out(const struct listing *l, const FTSENT *f)
+{
+    struct dc_tar_file *t = l->t;
+    const char *path = f->fts_path + DC_MIN(l->top_len + 1, f->fts_pathlen);
+
+    if (S_ISSOCK(f->fts_statp->st_mode)) {
+        dc_left_out_add(&t->left, DC_LEFT_SOCKET, NULL, path);
+        return true;
+    }
+    /* FTS_XDEV skips the contents of mount points. */
+    if (f->fts_info == FTS_D && f->fts_statp->st_dev != t->root.dev)
+        dc_left_out_add(&t->left, DC_LEFT_DIRECTORY, NULL, path);
+    return f->fts_level == 1 && dc_is_unused_lost_found(t->root.root, f->fts_name, &t->left);
+}
+
+static int compare_names(const FTSENT **a, const FTSENT **b)
+{
+    return strcmp((*a)->fts_name, (*b)->fts_name);
+}
+
+static int list_files(struct listing *l, FTS *walk, const struct dc_export_watch *watch,
+                      struct dc_err *err)
+{
+    FTSENT *f;
+
+    while (errno = 0, (f = fts_read(walk)) != NULL) {
+        if (dc_export_watch_check(watch, err) != 0)
+            return -1;
+        if (f->fts_info == FTS_DNR || f->fts_info == FTS_ERR || f->fts_info == FTS_NS)
+            return dc_fail(err, DC_REMOTE, f->fts_errno, "read the directory %s", f->fts_path);
+        if (f->fts_info == FTS_DP)
+            continue;
+        if (is_left_out(l, f))
+            (void)fts_set(walk, f, FTS_SKIP);
+        else if (add_file(l, f, err) != 0)
+            return -1;
+    }
+    return errno == 0 ? 0
+                      : dc_fail(err, DC_REMOTE, errno, "read the directories of the volume");
+}
+
+static void close_at(struct dc_tar_file **t)
+{
+    dc_tar_file_close(*t);
+}
+
+int dc_tar_file_open(const char *directory, const struct dc_export_watch *watch,
+                     struct dc_tar_file **ret, struct dc_err *err)
+{
+    DC_AUTO(close_at) struct dc_tar_file *t = calloc(1, sizeof *t);
+    char *const paths[] = {(char *)(uintptr_t)directory, NULL};
+    size_t len = strlen(directory);
+    struct listing l = {
+        .t = t, .place = {.dir = -1}, .top_len = len - (len > 0 && directory[len - 1] == '/')};
+
+    if (!t)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of files");
+    t->root.root = t->root.held = -1;
+    if (tree_open(directory, &t->root, err) != 0)
+        return tree_blame_source(err);
+    FTS *walk = fts_open(paths, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, compare_names);
+    if (!walk)
+        return dc_fail(err, DC_NO_MEMORY, errno, "list of files");
+    int rc = list_files(&l, walk, watch, err);
+    (void)fts_close(walk);
+    pack_links_done(&l.links);
+    dc_close_at(&l.place.dir);
+    t->size += END_SIZE;
+    if (rc == 0)
+        *ret = dc_steal(t);
+    return rc;
+}
+
+void dc_tar_file_close(struct dc_tar_file *t)
+{
+    if (!t)
+        return;
+    tree_close(&t->root);
+    free(t->files);
+    free(t->names);
+    free(t);
+}
+
+int dc_tar_has_attributes(int dir, const char *name, struct dc_left_out *left, bool *ret,
+                          struct dc_err *err)
+{
+    struct tar_entry e = {.fd = -1};
+    int rc = tar_entry_open(dir, name, name, NULL, left, &e, err);
+
+    if (rc == 0)
+        *ret = archive_entry_xattr_count(e.entry) > 0 || archive_entry_acl_types(e.entry) != 0;
+    tar_entry_close(&e);
+    return rc;
+}
+
+/* --- Read --- */
+
+int dc_tar_file_find(const struct dc_tar_file *t, const char *path, struct stat *ret_stat,
+                     int *ret_fd, struct dc_err *err)
+{
+    char clean[PATH_MAX], above[PATH_MAX];
+    dc_autoclose int dir = -1;
+    struct dc_err ignored = {0};
+    size_t parent = 0;
+    int fd = -1;
+
+    if (entry_path_clean(path[0] ? path : ".", clean, &ignored) == 0 &&
+        !dc_is_unused_lost_found(t->root.root, clean, NULL)) {
+        const char *name = entry_path_last(clean, &parent);
+
+        memcpy(above, clean, parent);
+        above[parent] = '\0';
+        if (open_dir(t, parent ? above : ".", &dir, &ignored) == 0 &&
+            fstatat(dir, *name ? name : ".", ret_stat, AT_SYMLINK_NOFOLLOW) == 0)
+            (void)pack_open(dir, *name ? name : ".", ret_stat, &fd, &ignored);
+    }
+    if (fd < 0)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the volume has no such file or directory; links are not followed");
+    *ret_fd = fd;
+    return 0;
+}
+
+const struct dc_left_out *dc_tar_file_left_out(const struct dc_tar_file *t)
+{
+    return &t->left;
+}
+
+uint64_t dc_tar_file_size(const struct dc_tar_file *t)
+{
+    return t->size;
+}
+
+size_t dc_tar_file_count(const struct dc_tar_file *t)
+{
+    return t->n;
+}
+
+/*
+ * Hashes the path components from the file up to the root with FNV-1a. Its low bits are weak,
+ * so the high bits are mixed in.
+ */
+static uint64_t hash_path(const struct dc_tar_file *t, size_t i)
+{
+    uint64_t hash = UINT64_C(0xcbf29ce484222325);
+
+    for (; i > 0; i = t->files[i].parent) {
+        const char *c = t->names + t->files[i].name;
+
+        do
+            hash = (hash ^ (unsigned char)*c) * UINT64_C(0x100000001b3);
+        while (*c++);
+    }
+    hash = (hash ^ hash >> 32) * UINT64_C(0x9e3779b97f4a7c15);
+    return hash ^ hash >> 32;
+}
+
+struct dc_tar_member dc_tar_file_member(const struct dc_tar_file *t, size_t i)
+{
+    const struct file *f = &t->files[i];
+
+    return (struct dc_tar_member){.start = f->at,
+                                  .content = f->at + (uint64_t)f->head * BLOCK,
+                                  .end = i + 1 < t->n ? f[1].at : t->size - END_SIZE,
+                                  .path_hash = hash_path(t, i)};
+}
+
+static uint32_t find_file(const struct dc_tar_file *t, uint64_t off)
+{
+    size_t first = 0, end = t->n;
+
+    while (end - first > 1) {
+        size_t middle = first + (end - first) / 2;
+
+        if (t->files[middle].at <= off)
+            first = middle;
+        else
+            end = middle;
+    }
+    return (uint32_t)first;
+}
+
+/* Reads len bytes at archive offset off, all within entry i. */
+static int read_one(const struct dc_tar_file *t, uint32_t i, struct place *p, uint64_t off,
+                    char *to, size_t len, struct dc_err *err)
+{
+    uint64_t end = i + 1 < t->n ? t->files[i + 1].at : t->size - END_SIZE;
+    struct tar_entry e = {.fd = -1};
+    int rc = open_file(t, i, p, NULL, &e, err);
+
+    if (rc == 0 && e.size != end - t->files[i].at)
+        rc = dc_fail(err, DC_CHANGED, 0, "a file changed while the volume was read");
+    if (rc == 0)
+        rc = tar_entry_read(&e, off - t->files[i].at, to, len, err);
+    tar_entry_close(&e);
+    return rc;
+}
+
+int dc_tar_file_read(const struct dc_tar_file *t, uint64_t off, void *to, size_t len,
+                     struct dc_err *err)
+{
+    uint64_t files_end = t->size - END_SIZE;
+    struct place p = {.dir = -1};
+    char *at = to;
+    int rc = 0;
+
+    for (uint32_t i = find_file(t, off); rc == 0 && len > 0 && off < files_end; i++) {
+        uint64_t end = i + 1 < t->n ? t->files[i + 1].at : files_end;
+        size_t n = (size_t)DC_MIN(len, end - off);
+
+        rc = read_one(t, i, &p, off, at, n, err);
+        at += n;
+        off += n;
+        len -= n;
+    }
+    dc_close_at(&p.dir);
+    memset(at, 0, len);
+    return rc;
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * archive/virtual_tar.h - presents a directory tree as a virtual tar file with random access.
+ *
+ * The contents are those described in pack.h, sorted by name. Only each file's name and offset
+ * are held in memory, about 50 bytes per file. The tree must not change, and not every change
+ * is detected.
+ */
+#pragma once
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/stat.h>
+
+#include "archive/omitted_items.h"
+#include "base/volume/export_cancel.h"
+
+struct dc_tar_file;
+
+/*
+ * Scans the tree, polling `watch` for each file. Fails with DC_UNSUPPORTED if there are too
+ * many files.
+ */
+int dc_tar_file_open(const char *directory, const struct dc_export_watch *watch,
+                     struct dc_tar_file **ret, struct dc_err *err);
+void dc_tar_file_close(struct dc_tar_file *t); /* NULL is allowed */
+
+/*
+ * Sets *ret to whether a tar entry for `name` in dir would have attributes or ACLs. Those it
+ * would omit are recorded in `left`.
+ */
+int dc_tar_has_attributes(int dir, const char *name, struct dc_left_out *left, bool *ret,
+                          struct dc_err *err);
+
+/*
+ * Opens a file or directory by its relative path ("" for the root), without following symlinks.
+ * Fails with DC_UNSUPPORTED if there is none. Thread-safe.
+ */
+int dc_tar_file_find(const struct dc_tar_file *t, const char *path, struct stat *ret_stat,
+                     int *ret_fd, struct dc_err *err);
+
+/* Returns the items omitted from the archive. The result is borrowed. */
+const struct dc_left_out *dc_tar_file_left_out(const struct dc_tar_file *t);
+uint64_t dc_tar_file_size(const struct dc_tar_file *t);
+
+/* The position of an entry in the archive. All offsets are multiples of 512. */
+struct dc_tar_member {
+    uint64_t start, content, end; /* Offsets of the header, the contents and the next entry. */
+    uint64_t path_hash;           /* Stable across hosts and Decant versions. */
+};
+size_t dc_tar_file_count(const struct dc_tar_file *t);
+struct dc_tar_member dc_tar_file_member(const struct dc_tar_file *t, size_t i);
+
+/*
+ * Reads exactly len bytes, which must lie within the archive. Thread-safe. Fails with
+ * DC_CHANGED if the tree has changed.
+ */
+int dc_tar_file_read(const struct dc_tar_file *t, uint64_t off, void *to, size_t len,
+                     struct dc_err *err);

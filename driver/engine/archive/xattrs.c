@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+/* archive/xattrs.c - converts ACLs, and classifies and reads extended attributes. */
+#include "archive/xattrs.h"
+
+#include <archive.h>
+#include <endian.h>
+#include <errno.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/xattr.h>
+
+#include "archive/entry_path.h"
+#include "base/num.h"
+
+/* --- POSIX ACLs in the kernel's xattr format --- */
+
+/* One ACL entry. The kernel requires entries to be sorted by tag and then by ID. */
+struct line {
+    uint16_t tag, perm;
+    uint32_t id;
+};
+
+static uint16_t tag_of(int tag)
+{
+    switch (tag) {
+    case ARCHIVE_ENTRY_ACL_USER_OBJ:
+        return ACL_USER_OBJ;
+    case ARCHIVE_ENTRY_ACL_USER:
+        return ACL_USER;
+    case ARCHIVE_ENTRY_ACL_GROUP_OBJ:
+        return ACL_GROUP_OBJ;
+    case ARCHIVE_ENTRY_ACL_GROUP:
+        return ACL_GROUP;
+    case ARCHIVE_ENTRY_ACL_MASK:
+        return ACL_MASK;
+    case ARCHIVE_ENTRY_ACL_OTHER:
+        return ACL_OTHER;
+    default:
+        return 0;
+    }
+}
+
+static int line_compare(const void *a, const void *b)
+{
+    const struct line *x = a, *y = b;
+
+    if (x->tag != y->tag)
+        return x->tag < y->tag ? -1 : 1;
+    return x->id < y->id ? -1 : x->id > y->id;
+}
+
+static int add_acl_bytes(struct dc_buf *b, const void *data, size_t len, struct dc_err *err)
+{
+    if (dc_buf_add(b, data, len))
+        return 0;
+    if (len > b->max - b->len)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "its access list is longer than Linux takes");
+    return dc_fail(err, DC_NO_MEMORY, 0, "its access list");
+}
+
+static int lines_collect(struct archive_entry *e, int type, struct dc_buf *ret,
+                         struct dc_err *err)
+{
+    int kind = 0, perm = 0, tag = 0, id = 0;
+    const char *name = NULL;
+    char show[ENTRY_PATH_SHOW];
+
+    while (archive_entry_acl_next(e, type, &kind, &perm, &tag, &id, &name) == ARCHIVE_OK) {
+        struct line line = {.tag = tag_of(tag), .perm = (uint16_t)(perm & 7)};
+        bool numbered = line.tag == ACL_USER || line.tag == ACL_GROUP;
+
+        if (line.tag == 0)
+            continue;
+        if (numbered && id < 0)
+            return dc_fail(err, DC_UNSUPPORTED, 0,
+                           "its access list names %s without a number; make the archive with "
+                           "numeric owners, or without access lists",
+                           entry_path_show(name ? name : "nobody", show));
+        line.id = numbered ? (uint32_t)id : (uint32_t)ACL_UNDEFINED_ID;
+        if (add_acl_bytes(ret, &line, sizeof line, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+int acl_value(struct archive_entry *e, int type, struct dc_buf *ret, struct dc_err *err)
+{
+    const struct posix_acl_xattr_header head = {.a_version = htole32(POSIX_ACL_XATTR_VERSION)};
+    dc_autobuf struct dc_buf lines = DC_BUF(ACL_BYTES);
+
+    if (archive_entry_acl_reset(e, type) == 0)
+        return 0;
+    if (lines_collect(e, type, &lines, err) != 0)
+        return -1;
+    size_t n = lines.len / sizeof(struct line);
+    if (n == 0)
+        return 0;
+    struct line *line = (struct line *)(void *)lines.data;
+    qsort(line, n, sizeof *line, line_compare);
+    if (add_acl_bytes(ret, &head, sizeof head, err) != 0)
+        return -1;
+    for (size_t i = 0; i < n; i++) {
+        const struct posix_acl_xattr_entry out = {.e_tag = htole16(line[i].tag),
+                                                  .e_perm = htole16(line[i].perm),
+                                                  .e_id = htole32(line[i].id)};
+        if (add_acl_bytes(ret, &out, sizeof out, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+/*
+ * Archives are untrusted, and GlusterFS, Lustre and XFS keep internal state in trusted.*. Only
+ * trusted.overlay.* is preserved: without it, deleted files would reappear in container layers
+ * stored in the volume.
+ */
+
+enum attribute_kind attribute_kind_of(const char *name)
+{
+    /* A name that ends with a dot matches as a prefix. */
+    static const struct {
+        const char *name;
+        enum attribute_kind kind;
+    } known[] = {
+        {"user.", ATTRIBUTE_USER},
+        {"security.capability", ATTRIBUTE_CAPABILITY},
+        {ACL_ACCESS, ATTRIBUTE_ACL},
+        {ACL_DEFAULT, ATTRIBUTE_ACL},
+        {"security.NTACL", ATTRIBUTE_PRIVILEGED}, /* Samba's ACLs */
+        {"trusted.overlay.", ATTRIBUTE_PRIVILEGED},
+        {"security.selinux", ATTRIBUTE_IMPLIED},
+        {"trusted.SGI_ACL_FILE", ATTRIBUTE_IMPLIED},
+        {"trusted.SGI_ACL_DEFAULT", ATTRIBUTE_IMPLIED},
+    };
+
+    for (size_t i = 0; i < DC_LEN(known); i++) {
+        size_t len = strlen(known[i].name);
+
+        if (strncmp(name, known[i].name, len) == 0 &&
+            (known[i].name[len - 1] == '.') == (name[len] != '\0'))
+            return known[i].kind;
+    }
+    return ATTRIBUTE_OTHER;
+}
+
+bool attribute_is_encoded(const char *name, const char *encoded)
+{
+    for (; *name; name++) {
+        unsigned char c = (unsigned char)*name;
+        bool plain = c > ' ' && c < 0x7f && c != '%' && c != '=';
+        char written[4];
+        size_t len = (size_t)snprintf(written, sizeof written, plain ? "%c" : "%%%02X", c);
+
+        if (strncmp(encoded, written, len) != 0)
+            return false;
+        encoded += len;
+    }
+    return !*encoded;
+}
+
+const char *attribute_path(int dir, const char *name, char ret[ATTRIBUTE_PATH])
+{
+    (void)snprintf(ret, ATTRIBUTE_PATH, "/proc/self/fd/%d/%s", dir, name);
+    return ret;
+}
+
+ssize_t attribute_read(int dir, const char *file, const char *name, char ret[XATTR_SIZE_MAX])
+{
+    _Static_assert(XATTR_LIST_MAX <= XATTR_SIZE_MAX, "a list fits where a value does");
+    char path[ATTRIBUTE_PATH];
+
+    (void)attribute_path(dir, file, path);
+    return name[0] ? lgetxattr(path, name, ret, XATTR_SIZE_MAX)
+                   : llistxattr(path, ret, XATTR_LIST_MAX);
+}
+
+ssize_t attribute_read_below(struct tree *t, const char *entry, const char *name,
+                             char ret[XATTR_SIZE_MAX])
+{
+    const enum attribute_kind kind = attribute_kind_of(name);
+    const bool is_kept = kind != ATTRIBUTE_IMPLIED && kind != ATTRIBUTE_OTHER;
+    struct dc_err err = {.sys = EPERM};
+    char path[PATH_MAX];
+    const char *file = NULL;
+    int dir = -1;
+
+    if ((is_kept || !name[0]) && entry_path_clean(entry, path, &err) == 0 &&
+        tree_find(t, path, &dir, &file, &err) == 0)
+        return attribute_read(dir, file, name, ret);
+    errno = err.sys ? err.sys : EINVAL;
+    return -1;
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * archive/xattrs.h - extended attributes (see xattr(7)) and ACLs, with the same rules for
+ * packing and unpacking.
+ */
+#pragma once
+#include <archive_entry.h>
+#include <limits.h>
+#include <linux/limits.h>
+#include <stdbool.h>
+
+#include "archive/safe_paths.h"
+#include "base/text/buf.h"
+#include "decant/err.h"
+
+/* --- POSIX ACLs in the kernel's xattr format --- */
+
+#define ACL_ACCESS  "system.posix_acl_access"
+#define ACL_DEFAULT "system.posix_acl_default"
+#define ACL_BYTES   65536 /* XATTR_SIZE_MAX of the kernel */
+
+/*
+ * Appends an entry's ACL to ret in the kernel's format (linux/posix_acl_xattr.h, version 2), or
+ * nothing if it has none. `type` is ARCHIVE_ENTRY_ACL_TYPE_ACCESS or _DEFAULT.
+ *
+ * Fails with DC_UNSUPPORTED if a user or group has only a name, since its numeric ID cannot be
+ * known here.
+ */
+int acl_value(struct archive_entry *e, int type, struct dc_buf *ret, struct dc_err *err);
+
+/* --- Which extended attributes are preserved --- */
+
+enum attribute_kind {
+    ATTRIBUTE_USER,       /* user.*, which needs no privilege. */
+    ATTRIBUTE_CAPABILITY, /* File capabilities, treated like set-ID bits. */
+    ATTRIBUTE_ACL,
+    ATTRIBUTE_PRIVILEGED, /* Needs CAP_SYS_ADMIN, but only matters to the volume's workload. */
+    /* Skipped silently: the node assigns it again, or it duplicates an ACL. */
+    ATTRIBUTE_IMPLIED,
+    ATTRIBUTE_OTHER, /* Never set, because the kernel or a storage server may act on it. */
+};
+
+enum attribute_kind attribute_kind_of(const char *name);
+
+/* Whether `encoded` is what libarchive writes into a pax header for that name. */
+bool attribute_is_encoded(const char *name, const char *encoded);
+
+/*
+ * attribute_path() builds a /proc/self/fd path for lgetxattr(2) and related calls, which take
+ * no directory descriptor.
+ */
+#define ATTRIBUTE_PATH (32 + NAME_MAX)
+const char *attribute_path(int dir, const char *name, char ret[ATTRIBUTE_PATH]);
+
+/* Calls lgetxattr(2) on `file` in dir, or llistxattr(2) if name is "". */
+ssize_t attribute_read(int dir, const char *file, const char *name, char ret[XATTR_SIZE_MAX]);
+/*
+ * Like attribute_read(), on behalf of a sandboxed process, which cannot see trusted.* itself.
+ * Stays below t, follows no symlinks, and returns only values that an archive would include.
+ */
+ssize_t attribute_read_below(struct tree *t, const char *entry, const char *name,
+                             char ret[XATTR_SIZE_MAX]);

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * source/http/connection_tuner.h - chooses the number of connections for a parallel download.
+ * No I/O.
+ *
+ * More connections help only if the server or the latency limits each one. In that case each
+ * new connection is about as fast as the single stream was. If they get slower instead, the
+ * link is saturated, and any gain comes at the expense of its other users.
+ *
+ * The count therefore grows while the rate per connection holds, and shrinks when that rate
+ * falls. Half as many connections are tried periodically, because the single stream may have
+ * been measured at a bad moment.
+ */
+#pragma once
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Download statistics for one time interval. */
+struct ahead_sample {
+    uint64_t ms, bytes;
+    uint64_t stream_ms, stream_bytes; /* Running time and bytes of the main stream alone. */
+    /* Time spent receiving, summed over all connections. Excludes the time to first byte. */
+    uint64_t receiving_ms;
+    uint64_t blocked_ms; /* Time spent waiting for the disk, the CPU or a rate limit. */
+    unsigned parts;      /* Number of completed range requests. */
+};
+
+/* Initialize to zero, except for `connections`. Rates are in bytes per second. */
+struct ahead_width {
+    unsigned connections; /* 1 means a single stream, without parallel ranges. */
+    enum { WIDTH_STEADY, WIDTH_TRYING_MORE, WIDTH_TRYING_FEWER } phase;
+    uint64_t latency_ms;  /* Time to first byte. Set by the caller. */
+    uint64_t stream_rate; /* Network-limited rate of a single connection, or 0 if unknown. */
+    /* Best rate that a slow stream has sustained for two measurements. Decays over time. */
+    uint64_t best_stream_rate;
+    uint64_t check_ms; /* Duration of the last measurement of `stream_rate`. */
+    /* The previous single-stream measurement, and how much to lengthen the next one. */
+    uint64_t last_rate, extra_check_ms;
+
+    /* The baseline against which a new connection count is compared. */
+    unsigned connections_before;
+    uint64_t rate_before;
+
+    /*
+     * Two measurement intervals. The short `check` is enough to add connections. Most other
+     * decisions wait for `round`, which covers complete parts.
+     */
+    struct ahead_sample check, round;
+    uint64_t pause_ms; /* Time left until another connection count is tried. */
+    unsigned pauses;   /* Number of pauses so far. Each doubles the next one. */
+};
+
+/*
+ * Adds a sample and adjusts `w->connections`. `running` is the number of connections in use,
+ * and `most` is the limit (at least 1).
+ */
+void ahead_width_update(struct ahead_width *w, const struct ahead_sample *sample,
+                        unsigned running, unsigned most);
+/*
+ * Returns true if it is time to try parallel connections and the stream's rate makes that
+ * worthwhile.
+ */
+bool ahead_width_wants_more(const struct ahead_width *w);
+/*
+ * Halves the connection count after a rejected request, which may mean "too many connections".
+ */
+void ahead_width_halve(struct ahead_width *w);
+/* Returns to a single stream until the next attempt to add connections. */
+void ahead_width_reset(struct ahead_width *w);
+/* Switches to a single stream permanently, because the server's range support is unusable. */
+void ahead_width_end(struct ahead_width *w);

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+/* source/http/file_version.c - compares versions of a file. */
+#include "source/http/file_version.h"
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "source/source.h"
+
+static bool differs(const char *known, const char *seen)
+{
+    return known[0] && strcmp(known, seen) != 0;
+}
+
+enum dc_version_match dc_version_compare(const struct dc_version *known,
+                                         const struct dc_version *seen)
+{
+    if (known->bytes > 0 && seen->bytes > 0 && known->bytes != seen->bytes)
+        return DC_VERSION_RESIZED;
+    return differs(known->etag, seen->etag) || differs(known->date, seen->date)
+               ? DC_VERSION_DOUBTFUL
+               : DC_VERSION_SAME;
+}
+
+void dc_version_print(const struct dc_version *v, char ret[DC_VERSION_TEXT])
+{
+    (void)snprintf(ret, DC_VERSION_TEXT, "%s%s%s", v->etag, v->etag[0] && v->date[0] ? " " : "",
+                   v->date);
+}
+
+struct dc_version dc_version_parse(const char *text, uint64_t bytes)
+{
+    const char *quote = strrchr(text, '"'), *date = quote ? quote + 1 : text;
+    struct dc_version v = {.bytes = bytes};
+
+    (void)snprintf(v.etag, sizeof v.etag, "%.*s", (int)(date - text), text);
+    (void)snprintf(v.date, sizeof v.date, "%s", date + (*date == ' '));
+    return v;
+}
+
+const char *dc_version_get_condition(const struct dc_version *v)
+{
+    return v->etag[0] == '"' ? v->etag : v->date;
+}
+
+const char *dc_version_choose_validators(const char *all, const char *single)
+{
+    return all[0] ? all : single;
+}
+
+const char *dc_source_get_validators(const struct dc_source *src)
+{
+    return dc_version_choose_validators(src->validators, src->info.validator);
+}
+
+void dc_source_copy_version(struct dc_source *src, const struct dc_source *inner)
+{
+    memcpy(src->info.validator, inner->info.validator, sizeof src->info.validator);
+    memcpy(src->validators, inner->validators, sizeof src->validators);
+    src->has_weak_version = inner->has_weak_version;
+}

@@ -1,0 +1,665 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * source/http/parallel_ranges.c - the queue of parallel range requests (parts), in file order.
+ *
+ * The part at the current position writes directly to the receive buffer. Later parts write to
+ * the reorder window. One timer drains the window and requests more parts, and another measures
+ * throughput.
+ */
+#include "source/http/parallel_ranges.h"
+
+#include <stdlib.h>
+#include <sys/queue.h>
+
+#include "base/err.h"
+#include "base/num.h"
+#include "decant/log.h"
+#include "source/http/http_source.h"
+#include "source/http/reorder_window.h"
+
+enum {
+    SAMPLE_MS = 20,
+    /*
+     * Maximum duration of a part at the single-stream rate. Parts are kept short because the
+     * connection count can only drop when one ends.
+     */
+    PART_MOST_MS = 1500,
+    /* Minimum duration of a part, which matters near the end of the download. */
+    PART_LEAST_MS = 200,
+    /* A part lags if it takes this many times as long as the slowest recent part. */
+    LAG_TIMES = 4,
+    /*
+     * Tolerate this much lag, since recovering from packet loss is cheaper than reconnecting.
+     */
+    LAG_LEAST_MS = 1000,
+    SILENT_MS = 5000,
+    /* Round trips that a new connection needs for TLS and TCP slow start. */
+    WARM_UP_TRIPS = 10,
+    /*
+     * When parts are slow, resume the paused response only if it can catch up within this time.
+     */
+    REREAD_MOST_S = 10,
+    /* Delay after a failed part, unless Retry-After specifies a longer one. */
+    REFUSED_MS = 1000,
+    /*
+     * After this many completed parts per connection, assume that the server allows that many
+     * connections.
+     */
+    ROUNDS_PROVEN = 4,
+};
+#define PART_LEAST (256 * DC_KIB)
+/* With fewer bytes left, trying parallel connections does not pay off. */
+#define REST_LEAST (16 * DC_MIB)
+
+struct part {
+    TAILQ_ENTRY(part) link;
+    struct source_parts *of;
+    struct dc_http_req *req; /* NULL once the response has ended, whether complete or not. */
+    uint64_t from, got, to;  /* File offsets: start, next byte to receive, end. */
+    bool is_asked_again;
+
+    /* State of the part's latest request. */
+    uint64_t asked_at; /* Value of `got` when the request started. */
+    uint64_t asked_ms;
+    /* When data last arrived, or 0 if none has since the request started or resumed. */
+    uint64_t heard_ms;
+    /* The request is paused until the window reaches this offset. 0 if not paused. */
+    uint64_t waits_for;
+    uint32_t retry_after_s;
+    struct dc_err err;
+};
+
+struct source_parts {
+    struct source_http *owner;
+    struct dc_source_ahead *shared;
+    struct dc_loop_timer measure, turn;
+    /* Time and byte counters at the start of the current sample. */
+    uint64_t sampled_ms, received, taken;
+    uint64_t recent_rate;
+    struct ahead_sample sample;
+
+    /* The remaining fields are valid only while has_window() is true. */
+    TAILQ_HEAD(, part) queue;
+    struct ahead_window window;
+    /* Memory reserved for the reorder window, which limits its size. */
+    struct dc_memory_part memory;
+    uint64_t memory_most;
+    uint64_t asked;   /* Offset of the first byte not yet requested. */
+    uint64_t part_ms; /* Duration of the slowest recent part, or 0 if none has completed. */
+    uint64_t completed;
+    /* How long the parts' combined rate has been below half the single-stream rate. */
+    uint64_t starved_ms;
+    struct dc_err slow_down; /* The 429 or 503 error that is delaying new parts, if any. */
+};
+
+static bool has_window(const struct source_parts *p)
+{
+    return p->shared->user == p->owner;
+}
+
+/*
+ * Schedules queue processing. A timer is used so that a part is never retried or freed inside
+ * its own callback.
+ */
+static void wake_parts(struct source_parts *p)
+{
+    if (!p->turn.armed)
+        dc_loop_timer_arm(p->owner->loop, &p->turn, 0);
+}
+
+/* --- A single range request --- */
+
+static bool on_part_head(void *arg, const struct dc_http_head *head)
+{
+    struct part *part = arg;
+
+    part->retry_after_s = head->retry_after_s;
+    return source_http_check_range(part->of->owner, head, part->got, part->to, &part->err) == 0;
+}
+
+static size_t deliver(struct source_http *s, const char *data, size_t len)
+{
+    const size_t took = source_http_put(s, data, len);
+
+    s->taken += took;
+    source_http_note_ranges(s, DC_RANGES_JOINED);
+    return took;
+}
+
+/* Delivers or buffers a part's data, skipping bytes that the stream has already delivered. */
+static void store_bytes(struct source_parts *p, uint64_t off, const char *data, size_t len)
+{
+    struct source_http *s = p->owner;
+
+    if (s->state == HTTP_IN_PARTS && off == s->got)
+        (void)deliver(s, data, len);
+    const size_t done = (size_t)DC_MIN(s->got - DC_MIN(s->got, off), (uint64_t)len);
+    ahead_window_advance(&p->window, s->got);
+    ahead_window_write(&p->window, off + done, data + done, len - done);
+}
+
+static enum dc_http_take on_part_body(void *arg, const void *data, size_t len)
+{
+    struct part *part = arg;
+    struct source_parts *p = part->of;
+    const uint64_t now_ms = dc_clock_ms();
+
+    if (len > part->to - part->got) {
+        (void)dc_fail(&part->err, DC_UNSUPPORTED, 0, "%s sends more than a range has",
+                      p->owner->name);
+        return DC_HTTP_STOP;
+    }
+    if (part->got + len > p->owner->got + p->memory.bytes) {
+        part->waits_for = DC_MIN(part->to, part->got + len + PART_LEAST);
+        return DC_HTTP_FULL;
+    }
+    store_bytes(p, part->got, data, len);
+    part->got += len;
+    p->sample.receiving_ms += part->heard_ms > 0 ? now_ms - part->heard_ms : 0;
+    part->heard_ms = now_ms;
+    if (part == TAILQ_FIRST(&p->queue))
+        wake_parts(p);
+    return DC_HTTP_TAKEN;
+}
+
+static void on_part_done(void *arg, int status, const struct dc_err *err)
+{
+    struct part *part = arg;
+    struct source_parts *p = part->of;
+
+    (void)status;
+    part->req = NULL;
+    p->shared->running--;
+    if (part->got == part->to) {
+        p->part_ms = DC_MAX(dc_clock_ms() - part->asked_ms + 1, p->part_ms - p->part_ms / 8);
+        p->sample.parts++;
+        p->completed++;
+    } else if (part->err.kind == DC_OK) {
+        part->err = *err;
+    }
+    wake_parts(p);
+}
+
+static void cancel_part(struct part *part)
+{
+    if (!part->req)
+        return;
+    dc_http_cancel(dc_steal(part->req));
+    part->of->shared->running--;
+}
+
+/* Cancels and frees a part. Returns the next part in the queue. */
+static struct part *free_part(struct source_parts *p, struct part *part)
+{
+    struct part *next = TAILQ_NEXT(part, link);
+
+    cancel_part(part);
+    TAILQ_REMOVE(&p->queue, part, link);
+    free(part);
+    return next;
+}
+
+static void restart_clock(struct part *part)
+{
+    part->asked_ms = dc_clock_ms();
+    part->heard_ms = part->waits_for = 0;
+}
+
+/* Requests the part's missing bytes. Errors are stored in `part->err`. */
+static void ask_part(struct part *part)
+{
+    const struct dc_http_events ev = {
+        .head = on_part_head, .body = on_part_body, .done = on_part_done, .arg = part};
+
+    dc_err_clear(&part->err);
+    part->retry_after_s = 0;
+    part->asked_at = part->got;
+    restart_clock(part);
+    if (source_http_ask_range(part->of->owner, part->got, part->to, &ev, &part->req,
+                              &part->err) == 0)
+        part->of->shared->running++;
+    else
+        wake_parts(part->of);
+}
+
+static bool is_told_to_slow_down(const struct dc_err *err)
+{
+    return dc_err_http_status(err) == 429 || dc_err_http_status(err) == 503;
+}
+
+/*
+ * Decides whether to request the rest of an incomplete part. Servers may return less than was
+ * requested, and among thousands of requests an occasional reset or 500 is normal.
+ */
+static bool deserves_again(struct part *part)
+{
+    const enum dc_err_kind kind = part->err.kind;
+
+    if (kind == DC_OK && part->got > part->asked_at)
+        return true;
+    if (part->is_asked_again || is_told_to_slow_down(&part->err) ||
+        (kind != DC_REMOTE && kind != DC_TIMEOUT))
+        return false;
+    part->is_asked_again = true;
+    return true;
+}
+
+/* --- The queue of range requests --- */
+
+static bool can_have_parts(const struct source_http *s)
+{
+    const struct dc_source_ahead *a = s->options.ahead;
+    const uint64_t least = a->width.connections > 1
+                               ? DC_MIN((uint64_t)4 * a->part_bytes, REST_LEAST / 4)
+                               : REST_LEAST;
+
+    return s->state == HTTP_FLOWING && s->joins && s->src.info.seekable && !s->src.moved &&
+           !s->options.skips && s->total > 0 && source_http_end(s) - s->got >= least &&
+           !a->user && a->most > 2;
+}
+
+/*
+ * Starts downloading in parallel, if possible. The first part begins far enough ahead that the
+ * stream keeps running while the parts are measured.
+ */
+static void open_window(struct source_parts *p)
+{
+    struct dc_source_ahead *a = p->shared;
+    const struct source_http *s = p->owner;
+    const uint64_t lead =
+        a->width.stream_rate * (a->width.latency_ms + 2 * a->width.check_ms) / 1000;
+    const uint64_t used = a->account->used;
+
+    if (a->width.connections == 1 || !can_have_parts(s) || dc_clock_ms() < a->not_before_ms ||
+        !ahead_window_init(&p->window, s->got, a->window_bytes))
+        return;
+    a->user = s;
+    p->memory_most = DC_MIN(a->window_bytes, a->account_limit - DC_MIN(used, a->account_limit));
+    p->asked =
+        s->got + (s->skip > 0
+                      ? 0
+                      : DC_MIN(lead, DC_MIN(p->memory_most, source_http_end(s) - s->got) / 4));
+    p->part_ms = p->completed = p->starved_ms = 0;
+    wake_parts(p);
+}
+
+static void close_window(struct source_parts *p)
+{
+    if (!has_window(p))
+        return;
+    for (struct part *part = TAILQ_FIRST(&p->queue); part;)
+        part = free_part(p, part);
+    ahead_window_done(&p->window);
+    dc_memory_release(&p->memory);
+    dc_http_keep_connections(p->owner->http, 0);
+    p->shared->user = NULL;
+}
+
+static void return_to_stream(struct source_parts *p)
+{
+    struct source_http *s = p->owner;
+    const uint64_t now_ms = dc_clock_ms(), until_ms = p->shared->not_before_ms;
+    const bool waits = p->slow_down.kind != DC_OK && now_ms < until_ms;
+
+    dc_debug("source", "%s: one stream from byte %llu on", s->name, (unsigned long long)s->got);
+    close_window(p);
+    p->shared->not_before_ms = DC_MAX(until_ms, now_ms + REFUSED_MS);
+    if (s->state == HTTP_IN_PARTS)
+        source_http_go_on(s, waits ? &p->slow_down : NULL,
+                          waits ? (uint32_t)((until_ms - now_ms + 999) / 1000) : 0);
+}
+
+/*
+ * Delays new parts after a failure, and reduces the connection count if that seems to be the
+ * cause. Servers that limit connections reject, close or ignore the extra ones. After many
+ * successful parts, an expired token or signed URL is more likely, and the main stream renews
+ * that for all parts.
+ */
+static void back_off(struct source_parts *p, const struct dc_err *why, uint32_t retry_after_s)
+{
+    struct dc_source_ahead *a = p->shared;
+    const uint64_t now_ms = dc_clock_ms();
+    const bool is_proven = p->completed >= (uint64_t)ROUNDS_PROVEN * a->width.connections;
+    const bool may_pass =
+        why->kind == DC_REMOTE || why->kind == DC_TIMEOUT || why->kind == DC_DENIED;
+
+    dc_debug("source", "a range has failed: %s", why->msg);
+    if (!is_proven && !may_pass)
+        ahead_width_end(&a->width);
+    else if ((!is_proven || is_told_to_slow_down(why)) && now_ms >= a->not_before_ms)
+        ahead_width_halve(&a->width);
+    p->slow_down = is_told_to_slow_down(why) ? *why : (struct dc_err){0};
+    a->not_before_ms = DC_MAX(a->not_before_ms, now_ms + DC_MAX(retry_after_s * UINT64_C(1000),
+                                                                (uint64_t)REFUSED_MS));
+}
+
+/*
+ * Resumes paused parts and retries incomplete ones. If a part has failed permanently, drops it
+ * and all later parts. Earlier parts are still delivered.
+ */
+static void continue_parts(struct source_parts *p)
+{
+    struct part *part;
+
+    TAILQ_FOREACH(part, &p->queue, link)
+    {
+        if (part->req && part->waits_for > 0 &&
+            part->waits_for <= p->owner->got + p->memory.bytes) {
+            restart_clock(part);
+            dc_http_resume(part->req);
+        }
+        if (part->req || part->got == part->to)
+            continue;
+        if (!deserves_again(part))
+            break;
+        ask_part(part);
+    }
+    if (!part)
+        return;
+    back_off(p, &part->err, part->retry_after_s);
+    p->asked = part->from;
+    while (part)
+        part = free_part(p, part);
+}
+
+/*
+ * Returns the size of the next part: large to save requests, but small enough near the end to
+ * keep all connections busy.
+ */
+static uint64_t choose_part_bytes(const struct source_parts *p)
+{
+    const struct dc_source_ahead *a = p->shared;
+    const uint64_t rest = source_http_end(p->owner) - p->asked, rate = a->width.stream_rate;
+    uint64_t bytes = DC_MAX(rest / a->width.connections, rate * PART_LEAST_MS / 1000);
+
+    if (rate > 0) /* Keep the first parts short, so that an unsuccessful trial ends quickly. */
+        bytes =
+            DC_MIN(bytes, rate * (p->completed > 0 ? PART_MOST_MS : PART_MOST_MS / 2) / 1000);
+    bytes = DC_MIN(bytes, a->part_bytes * p->memory_most / a->window_bytes);
+    return DC_MIN(DC_MIN(DC_MAX(bytes, PART_LEAST), (uint64_t)a->part_bytes), rest);
+}
+
+/*
+ * Reserves space in the reorder window for another part, and returns false if there is none.
+ * The window advances during a request's round trip, so a part may be requested slightly early.
+ * It is paused if its data does not fit yet.
+ */
+static bool reserve_window(struct source_parts *p, uint64_t bytes)
+{
+    const struct dc_source_ahead *a = p->shared;
+    const uint64_t wanted = p->asked + bytes - p->owner->got;
+    const uint64_t early = p->recent_rate * a->width.latency_ms / 1000;
+
+    if (wanted > 2ull * a->width.connections * a->part_bytes && !TAILQ_EMPTY(&p->queue))
+        return false;
+    if (dc_memory_grow(&p->memory, DC_MIN(wanted, p->memory_most), &(struct dc_err){0}) != 0)
+        p->memory_most = p->memory.bytes;
+    return bytes <= p->memory.bytes &&
+           wanted <= p->memory.bytes + DC_MIN(early, p->memory.bytes / 4);
+}
+
+static unsigned count_receiving(const struct source_parts *p)
+{
+    return p->shared->running + (p->owner->state == HTTP_FLOWING);
+}
+
+static void ask_for_parts(struct source_parts *p)
+{
+    const struct source_http *s = p->owner;
+    const struct dc_source_ahead *a = p->shared;
+
+    if (a->width.connections == 1 || dc_clock_ms() < a->not_before_ms)
+        return;
+    p->asked = DC_MAX(p->asked, s->got);
+    while (p->asked < source_http_end(s) && count_receiving(p) < a->width.connections &&
+           count_receiving(p) + http_standby_count_connections(s) < a->most) {
+        const uint64_t bytes = choose_part_bytes(p);
+        struct part *part = reserve_window(p, bytes) ? malloc(sizeof *part) : NULL;
+
+        if (!part)
+            return;
+        *part =
+            (struct part){.of = p, .from = p->asked, .got = p->asked, .to = p->asked + bytes};
+        TAILQ_INSERT_TAIL(&p->queue, part, link);
+        p->asked = part->to;
+        ask_part(part);
+    }
+}
+
+/*
+ * Moves buffered data to the receive buffer. Pauses the main stream once it reaches data that a
+ * part has already received.
+ */
+static void deliver_window(struct source_parts *p)
+{
+    struct source_http *s = p->owner;
+
+    for (struct part *part = TAILQ_FIRST(&p->queue); part; part = free_part(p, part)) {
+        if (s->state == HTTP_FLOWING && part->from <= s->got && s->got < part->got)
+            source_http_pause_stream(s);
+        while (s->state == HTTP_IN_PARTS && s->got < part->got) {
+            size_t len = (size_t)(part->got - s->got);
+            const char *data = ahead_window_read(&p->window, s->got, &len);
+
+            if (deliver(s, data, len) < len)
+                return;
+        }
+        /* Let a fully received response finish, so that its connection can be reused. */
+        if (s->got < part->to || (part->req && part->got == part->to))
+            return;
+    }
+}
+
+static void on_turn(struct dc_loop_timer *t)
+{
+    struct source_parts *p = dc_container_of(t, struct source_parts, turn);
+    struct source_http *s = p->owner;
+
+    if (!has_window(p))
+        return;
+    const bool is_same_stream = s->joins && !s->src.moved;
+    if (is_same_stream)
+        deliver_window(p);
+    if (s->state == HTTP_IN_PARTS && s->got == source_http_end(s))
+        s->state = HTTP_ENDED;
+    if (is_same_stream && (s->state == HTTP_IN_PARTS || s->state == HTTP_FLOWING)) {
+        continue_parts(p);
+        ask_for_parts(p);
+        if (TAILQ_EMPTY(&p->queue) ||
+            (s->state == HTTP_FLOWING && p->shared->width.connections == 1))
+            return_to_stream(p);
+    } else {
+        /* Also reached if the stream ended or failed before the parts took over. */
+        close_window(p);
+    }
+    source_http_wake(s);
+}
+
+/* --- Measuring throughput --- */
+
+static void cancel_lagging(struct part *part)
+{
+    cancel_part(part);
+    (void)dc_fail(&part->err, DC_TIMEOUT, 0, "a part lags behind the others");
+}
+
+/* Cancels the oldest part if it is stalled or slow, because it holds up all later parts. */
+static void end_lagging(struct source_parts *p, uint64_t now_ms)
+{
+    struct part *part = TAILQ_FIRST(&p->queue);
+
+    if (!part || !part->req || part->waits_for > 0 ||
+        dc_http_is_limited(p->owner->http, p->recent_rate))
+        return;
+    const uint64_t taken_ms = now_ms - part->asked_ms;
+    const uint64_t silent_ms = SILENT_MS + p->shared->width.latency_ms;
+    const bool is_late = !part->is_asked_again && p->part_ms > 0 &&
+                         taken_ms > LAG_TIMES * p->part_ms && taken_ms > LAG_LEAST_MS;
+    /*
+     * If the server sends everything very slowly, there is no completed part to compare with.
+     */
+    const bool trickles = taken_ms > silent_ms && part->got - part->asked_at < taken_ms;
+    if (!is_late && !trickles && now_ms - DC_MAX(part->heard_ms, part->asked_ms) <= silent_ms)
+        return;
+    cancel_lagging(part);
+}
+
+/*
+ * Handles parts that together are much slower than the single stream was. If others have
+ * completed, retries the oldest part on a new connection. Otherwise returns to a single stream.
+ */
+static void end_starvation(struct source_parts *p)
+{
+    struct source_http *s = p->owner;
+    struct ahead_width *width = &p->shared->width;
+    struct part *first = TAILQ_FIRST(&p->queue);
+    const bool is_starved = s->state == HTTP_IN_PARTS && p->sample.blocked_ms == 0 &&
+                            p->recent_rate < width->stream_rate / 2;
+
+    p->starved_ms = is_starved ? p->starved_ms + p->sample.ms : 0;
+    if (!first || !first->req ||
+        p->starved_ms < LAG_LEAST_MS + WARM_UP_TRIPS * width->latency_ms + 2 * width->check_ms)
+        return;
+    p->starved_ms = 0;
+    if (p->completed > 0 && !first->is_asked_again) {
+        cancel_lagging(first);
+        return;
+    }
+    ahead_width_reset(width);
+    if (s->got - s->standby.current.at <= width->stream_rate * REREAD_MOST_S)
+        (void)source_http_fall_back(s);
+    return_to_stream(p);
+}
+
+static void begin_sample(struct source_parts *p, uint64_t now_ms)
+{
+    p->sampled_ms = now_ms;
+    p->received = dc_http_received(p->owner->http);
+    p->taken = p->owner->taken;
+    p->sample = (struct ahead_sample){0};
+    dc_loop_timer_arm(p->owner->loop, &p->measure, SAMPLE_MS);
+}
+
+static void end_sample(struct source_parts *p, uint64_t now_ms)
+{
+    struct source_http *s = p->owner;
+    struct ahead_sample *sample = &p->sample;
+
+    sample->ms = DC_MAX(now_ms - p->sampled_ms, UINT64_C(1));
+    sample->bytes = dc_http_received(s->http) - p->received;
+    if (s->state == HTTP_FLOWING) {
+        sample->stream_ms = sample->ms;
+        sample->stream_bytes = s->taken - p->taken;
+        sample->receiving_ms += sample->ms;
+    }
+    sample->blocked_ms = receive_buffer_take_full_ms(&s->buffer);
+    p->recent_rate = (7 * p->recent_rate + sample->bytes * 1000 / sample->ms) / 8;
+    if (dc_http_is_limited(s->http, p->recent_rate) || dc_http_wait_ms(s->http) > 0)
+        sample->blocked_ms = sample->ms;
+}
+
+/*
+ * Returns true if range requests are known to be cheap. Starts the range test when it is time
+ * to try more connections.
+ */
+static bool test_ranges(struct source_parts *p)
+{
+    struct source_http *s = p->owner;
+    struct http_range_test *test = &s->range_test;
+
+    if (p->shared->width.connections > 1 && s->options.ranges == DC_RANGES_TRUSTED)
+        return true;
+    if (test->state == RANGE_TEST_FAILED) {
+        back_off(p, &test->err, test->retry_after_s);
+        test->state = RANGE_TEST_DUE;
+    } else if (dc_clock_ms() >= p->shared->not_before_ms &&
+               (p->shared->width.connections > 1 ||
+                ahead_width_wants_more(&p->shared->width))) {
+        http_range_test_start(s);
+    }
+    return test->state == RANGE_TEST_PASSED;
+}
+
+static void update_width(struct source_parts *p, unsigned most)
+{
+    struct ahead_width *width = &p->shared->width;
+    const unsigned before = width->connections;
+
+    width->latency_ms = p->owner->latency_ms;
+    ahead_width_update(width, &p->sample, count_receiving(p), most);
+    if (width->connections != before)
+        dc_debug("source", "%s: %u connections; one delivered %llu KiB/s, and %u deliver %llu",
+                 p->owner->name, width->connections,
+                 (unsigned long long)(width->stream_rate / DC_KIB), before,
+                 (unsigned long long)(p->recent_rate / DC_KIB));
+}
+
+static void on_measure(struct dc_loop_timer *t)
+{
+    struct source_parts *p = dc_container_of(t, struct source_parts, measure);
+    struct source_http *s = p->owner;
+    const struct dc_source_ahead *a = p->shared;
+    const uint64_t now_ms = dc_clock_ms();
+
+    end_sample(p, now_ms);
+    if (has_window(p)) {
+        if (p->asked < source_http_end(s) && a->width.connections > 1)
+            update_width(p, a->most);
+        dc_http_keep_connections(s->http, a->width.connections + 1);
+        end_lagging(p, now_ms);
+        end_starvation(p);
+        wake_parts(p);
+    } else if (can_have_parts(s)) {
+        if (a->width.connections == 1)
+            update_width(p, s->range_test.state == RANGE_TEST_PASSED ? a->most : 1);
+        if (test_ranges(p))
+            open_window(p);
+    }
+    if (s->state != HTTP_ENDED && s->state != HTTP_FAILED)
+        begin_sample(p, now_ms);
+}
+
+/* --- Called by the HTTP source --- */
+
+static void begin_parts(struct source_http *s)
+{
+    struct source_parts *p = calloc(1, sizeof *p);
+
+    if (!p) /* Not fatal: the download continues on one connection. */
+        return;
+    *p = (struct source_parts){.owner = s,
+                               .shared = s->options.ahead,
+                               .measure.fire = on_measure,
+                               .turn.fire = on_turn,
+                               .memory.account = s->options.ahead->account};
+    TAILQ_INIT(&p->queue);
+    s->parts = p;
+    (void)receive_buffer_take_full_ms(&s->buffer);
+    begin_sample(p, dc_clock_ms());
+    /* An earlier read in this fill may already have chosen a connection count. */
+    if (test_ranges(p))
+        open_window(p);
+}
+
+void source_ahead_pulled(struct source_http *s)
+{
+    if (!s->parts && s->options.ahead && can_have_parts(s))
+        begin_parts(s);
+    if (!s->parts || !receive_buffer_has_room(&s->buffer))
+        return;
+    const struct part *first = TAILQ_FIRST(&s->parts->queue);
+    if (first && first->from <= s->got && first->got > s->got)
+        wake_parts(s->parts);
+}
+
+void source_ahead_stop(struct source_http *s)
+{
+    struct source_parts *p = dc_steal(s->parts);
+
+    if (!p)
+        return;
+    close_window(p);
+    dc_loop_timer_disarm(s->loop, &p->measure);
+    dc_loop_timer_disarm(s->loop, &p->turn);
+    free(p);
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * source/http/parallel_ranges.h - downloads ranges (parts) of a file in parallel and delivers
+ * them in order.
+ *
+ *   one stream -> range test -> parts ahead of the stream -> the stream becomes the standby
+ *       ^                                                               |
+ *       +-------- a part fails, or the parts are no faster -------------+
+ *
+ * Object stores and registries throttle each connection, but checksums and decoders need their
+ * input in order. A failed part never fails the download. Parts must have the same file version
+ * as the stream, and after any error the stream continues from the first missing byte, with its
+ * usual authentication, retries and error messages. If the server rejects all new requests, the
+ * download continues on the paused response of source/http/standby_response.h.
+ */
+#pragma once
+#include <stddef.h>
+
+#include "base/system/memory.h"
+#include "source/http/connection_tuner.h"
+
+struct source_http;
+
+/*
+ * State for parallel downloads. The sources of a fill take turns using it, and it must outlive
+ * them.
+ */
+struct dc_source_ahead {
+    /* Maximum connections, including the paused standby response. May change at any time. */
+    unsigned most;
+    size_t part_bytes;     /* Maximum size of one range request. */
+    uint64_t window_bytes; /* Maximum bytes buffered for parts that arrive out of order. */
+    /*
+     * Parts may allocate from `account` only while its total usage stays within
+     * `account_limit`.
+     */
+    struct dc_memory_account *account;
+    uint64_t account_limit;
+
+    /* --- Managed by the sources. Initialize to zero, with `width.connections` set to 1. --- */
+    struct ahead_width width;
+    uint64_t not_before_ms; /* After a failed part, no parts are requested before this time. */
+    const struct source_http *user; /* The source that is downloading in parallel, or NULL. */
+    unsigned running;               /* Number of range requests in flight. */
+};
+
+/* --- Called by the HTTP source. These functions never invoke a waker. --- */
+
+/* Call after each pull, which may have freed space in the receive buffer. */
+void source_ahead_pulled(struct source_http *s);
+/* Cancels all parallel range requests and discards their data. */
+void source_ahead_stop(struct source_http *s);

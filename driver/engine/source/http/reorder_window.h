@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * source/http/reorder_window.h - a reorder buffer for out-of-order data, indexed by file
+ * offset.
+ *
+ * Pages are touched only when data arrives and are then reused, so memory use follows the peak
+ * amount buffered. The caller tracks which bytes are valid.
+ */
+#pragma once
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct ahead_window {
+    union window_page **pages; /* Ring of pages. Entries without data are NULL. */
+    union window_page *unused; /* Free list. */
+    union window_page *memory; /* The mapping that backs all pages. */
+    size_t count, touched;
+    uint64_t first; /* File offset of the oldest page, in pages. */
+};
+
+/* Creates a window of `bytes` bytes at file offset `start`. Returns false if out of memory. */
+bool ahead_window_init(struct ahead_window *w, uint64_t start, uint64_t bytes);
+void ahead_window_done(struct ahead_window *w);
+
+/* Stores data at file offset `off`. The range must lie within the window. */
+void ahead_window_write(struct ahead_window *w, uint64_t off, const char *data, size_t len);
+/*
+ * Returns the data stored at `off`, and reduces `*len` to the length that is contiguous in
+ * memory.
+ */
+const char *ahead_window_read(const struct ahead_window *w, uint64_t off, size_t *len);
+/* Moves the window forward and discards the data before `start`. */
+void ahead_window_advance(struct ahead_window *w, uint64_t start);

@@ -1,0 +1,481 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * push/base_backup.c - loads and verifies the base backup that an incremental push continues.
+ */
+#include "push/base_backup.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "base/num.h"
+#include "base/text/text.h"
+#include "chain/backup_names.h"
+#include "decant/cleanup.h"
+#include "push/store_directory.h"
+#include "push/write_and_verify.h"
+
+#define FIRST_LINE "decant-etags 1\n"
+#define TEXT_MAX   (128 * DC_KIB)
+/*
+ * Total sample size across a chain's objects. This is cheap compared with reading the volume,
+ * and covers a small chain completely.
+ */
+#define SAMPLE_BYTES (64 * DC_MIB)
+
+/*
+ * Object i of the base index. `recorded` is the base's fingerprint list, in which the object is
+ * named `as`.
+ */
+struct base_object {
+    struct dc_chain_index *index; /* Receives the ID of the version that was verified. */
+    unsigned i;
+    const char *recorded, *as;
+};
+
+/* --- Fingerprints --- */
+
+static int look_at(const struct dc_store_folder *f, const char *reference,
+                   struct dc_object *ret_head, char ret_version[DC_SHA256_HEX],
+                   struct dc_err *err)
+{
+    const char *name;
+    const struct dc_store_folder there = dc_folder_locate(f, reference, &name);
+    char text[sizeof ret_head->etag + sizeof ret_head->modified];
+
+    if (dc_folder_look(&there, name, ret_head, err) != 0)
+        return -1;
+    ret_version[0] = '\0';
+    (void)snprintf(text, sizeof text, "%s %s", ret_head->etag, ret_head->modified);
+    return ret_head->etag[0] ? dc_sha256_hex(text, strlen(text), ret_version, err) : 0;
+}
+
+/*
+ * Compares version IDs, because Ceph and SeaweedFS change Last-Modified whenever a lock is
+ * extended.
+ */
+static bool has_same_id(const struct dc_chain_object *o, const struct dc_object *head)
+{
+    return o->version && strcmp(o->version, head->version) == 0;
+}
+
+static bool is_recorded(const struct base_object *o, const char *version)
+{
+    char line[2 * DC_CHAIN_NAME + DC_SHA256_HEX + 16];
+
+    (void)snprintf(line, sizeof line, "\n%s %s\n", o->as, version);
+    return version[0] && strncmp(o->recorded, FIRST_LINE, strlen(FIRST_LINE)) == 0 &&
+           strstr(o->recorded, line);
+}
+
+/* --- Blocks --- */
+
+/* State for verifying one object's blocks, which sort_blocks() has ordered by offset. */
+struct reading {
+    struct dc_call_range range;
+    const struct base_object *object;
+    struct dc_digest *digest;
+    size_t block; /* The next block to verify, or n_blocks when done. */
+    /* For an encrypted object. Its authentication tags replace the block checksums. */
+    struct dc_age_reader *reader;
+};
+
+/* Returns the first block from index `from` that lies in the object at or after off. */
+static size_t find_block(const struct base_object *o, size_t from, uint64_t off)
+{
+    const struct dc_chain_block *all = o->index->blocks;
+
+    while (from < o->index->n_blocks && (all[from].object != o->i || all[from].off < off))
+        from++;
+    return from;
+}
+
+static int end_block(struct reading *r, const struct dc_chain_block *block, struct dc_err *err)
+{
+    const struct base_object *o = r->object;
+    uint8_t sha256[DC_SHA256_BYTES];
+
+    if (dc_sha256_take(r->digest, sha256, err) != 0)
+        return -1;
+    if (memcmp(sha256, block->sha256, sizeof sha256) != 0)
+        return dc_fail(err, DC_CHANGED, 0,
+                       "%.200s was replaced or is damaged: the block at byte %" PRIu64
+                       " has another checksum",
+                       o->index->objects[o->i].reference, block->off);
+    r->block = find_block(o, r->block + 1, block->off + block->len);
+    return 0;
+}
+
+static int take_blocks(struct dc_call_range *range, const void *data, size_t len,
+                       struct dc_err *err)
+{
+    struct reading *r = dc_container_of(range, struct reading, range);
+
+    for (size_t done = 0, n; done < len; done += n) {
+        const struct dc_chain_block *block = &r->object->index->blocks[r->block];
+        const uint64_t at = range->at + done;
+        const bool is_inside = at >= block->off;
+        const uint64_t until = is_inside ? block->off + block->len : block->off;
+
+        n = (size_t)DC_MIN(until - at, (uint64_t)(len - done));
+        if (is_inside && dc_digest_add(r->digest, (const char *)data + done, n, err) != 0)
+            return -1;
+        if (is_inside && at + n == until && end_block(r, block, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+static int drop_plain(void *arg, const void *plain, size_t len, struct dc_err *err)
+{
+    (void)arg, (void)plain, (void)len, (void)err;
+    return 0;
+}
+
+static int take_chunks(struct dc_call_range *range, const void *data, size_t len,
+                       struct dc_err *err)
+{
+    struct reading *r = dc_container_of(range, struct reading, range);
+
+    if (len == 0 || dc_age_reader_feed(r->reader, data, len, drop_plain, NULL, err) == 0)
+        return 0;
+    return dc_wrap(err, "%.200s was replaced or is damaged",
+                   r->object->index->objects[r->object->i].reference);
+}
+
+/* Converts the plaintext range to the range of encrypted chunks that contains it. */
+static int turn_to_chunks(struct reading *r, struct dc_err *err)
+{
+    const struct dc_chain_object *o = &r->object->index->objects[r->object->i];
+    const struct dc_age_range plain = {r->range.at, r->range.end};
+    const struct dc_age_range stored = dc_age_locate(&o->payload, o->size, plain);
+
+    r->block = find_block(r->object, r->block, plain.end);
+    r->range.at = stored.at;
+    r->range.end = stored.end;
+    r->range.take = take_chunks;
+    dc_age_reader_free(dc_steal(r->reader));
+    return dc_age_reader_new_range(&o->payload, o->size, plain, &r->reader, err);
+}
+
+/* Verifies the blocks that start within `bytes` of the next block. */
+static int read_piece(const struct dc_store_folder *f, struct reading *r, uint64_t bytes,
+                      struct dc_err *err)
+{
+    const struct dc_chain_index *x = r->object->index;
+    struct dc_call_range *range = &r->range;
+    const char *name;
+    const struct dc_store_folder there =
+        dc_folder_locate(f, x->objects[r->object->i].reference, &name);
+
+    range->at = range->end = x->blocks[r->block].off;
+    for (size_t i = r->block; i < x->n_blocks && x->blocks[i].off - range->at < bytes;
+         i = find_block(r->object, i + 1, range->end))
+        range->end = x->blocks[i].off + x->blocks[i].len;
+    if ((x->objects[r->object->i].payload.start > 0 && turn_to_chunks(r, err) != 0) ||
+        dc_folder_read_range(&there, name, NULL, range, err) != 0)
+        return -1;
+    if (range->at < range->end)
+        return dc_fail(err, DC_CHANGED, 0, "%s ends after %" PRIu64 " bytes",
+                       dc_folder_show(&there, name), range->at);
+    return 0;
+}
+
+/* Verifies a random range, so that repeated backups eventually find any damage. */
+static int read_sample(const struct dc_store_folder *f, struct reading *r, struct dc_err *err)
+{
+    const struct base_object *o = r->object;
+    const uint64_t size = o->index->objects[o->i].size;
+    const uint64_t bytes = SAMPLE_BYTES / o->index->n_objects;
+    uint64_t random = 0;
+
+    (void)!getrandom(&random, sizeof random, GRND_NONBLOCK);
+    r->block = find_block(o, 0, size > bytes ? random % (size - bytes) : 0);
+    return r->block < o->index->n_blocks ? read_piece(f, r, bytes, err) : 0;
+}
+
+static int read_all(const struct dc_store_folder *f, struct reading *r, struct dc_err *err)
+{
+    r->block = find_block(r->object, 0, 0);
+    while (r->block < r->object->index->n_blocks) {
+        if (read_piece(f, r, DC_FOLDER_READ_BYTES, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+static int compare_offsets(const void *left, const void *right)
+{
+    const struct dc_chain_block *a = left, *b = right;
+
+    return (a->off > b->off) - (a->off < b->off);
+}
+
+/*
+ * Returns a malloc'ed copy of the object's blocks, sorted by offset. If files were moved or
+ * copied, the index lists blocks out of order and more than once.
+ */
+static struct dc_chain_block *sort_blocks(const struct base_object *o, size_t *ret_n)
+{
+    struct dc_chain_block *own = calloc(o->index->n_blocks + 1, sizeof *own);
+
+    *ret_n = 0;
+    for (size_t i = 0; own && i < o->index->n_blocks; i++)
+        if (o->index->blocks[i].object == o->i)
+            own[(*ret_n)++] = o->index->blocks[i];
+    if (own)
+        qsort(own, *ret_n, sizeof *own, compare_offsets);
+    return own;
+}
+
+/* Verifies a base object. DC_NOT_FOUND and DC_CHANGED mean that it cannot be used. */
+static int check_object(const struct dc_store_folder *f, const struct base_object *object,
+                        struct dc_base_versions *versions, struct dc_err *err)
+{
+    const struct dc_chain_object *wanted = &object->index->objects[object->i];
+    char *version = versions->of[object->i];
+    /* A shallow copy with its own block array. */
+    struct dc_chain_index sorted = *object->index;
+    dc_autofree struct dc_chain_block *blocks = sort_blocks(object, &sorted.n_blocks);
+    struct base_object in_order = *object;
+    struct reading r = {.range.take = take_blocks, .object = &in_order};
+    struct dc_object head;
+
+    if (!blocks)
+        return dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
+    sorted.blocks = blocks;
+    in_order.index = &sorted;
+    if (look_at(f, wanted->reference, &head, version, err) != 0)
+        return -1;
+    const bool is_known = has_same_id(wanted, &head) || is_recorded(object, version);
+    if (dc_chain_set_version(object->index, object->i, head.version, err) != 0)
+        return -1;
+    if (head.size != wanted->size)
+        return dc_fail(err, DC_CHANGED, 0, "%.200s does not have %" PRIu64 " bytes",
+                       wanted->reference, wanted->size);
+    if (dc_digest_new("sha256", &r.digest, err) != 0)
+        return -1;
+    int rc = is_known ? read_sample(f, &r, err) : read_all(f, &r, err);
+    dc_digest_free(r.digest);
+    dc_age_reader_free(r.reader);
+    return rc;
+}
+
+/* --- Writing the fingerprint list --- */
+
+/*
+ * Checks that an object has not changed during the push, and updates `version` to its current
+ * fingerprint.
+ */
+static int check_again(const struct dc_store_folder *f, const struct dc_chain_object *o,
+                       char version[DC_SHA256_HEX], struct dc_err *err)
+{
+    const char *reference = o->reference;
+    struct dc_object head;
+    char before[DC_SHA256_HEX];
+
+    memcpy(before, version, sizeof before);
+    const int rc = look_at(f, reference, &head, version, err);
+    if (rc != 0 && err->kind != DC_NOT_FOUND)
+        return -1;
+    if (rc == 0 && (has_same_id(o, &head) || strcmp(before, version) == 0))
+        return 0;
+    dc_err_clear(err);
+    return dc_fail(err, DC_CHANGED, 0,
+                   "%.200s, which the chain needs, was replaced or deleted during the push; "
+                   "push it again",
+                   reference);
+}
+
+int dc_base_record(const struct dc_store_folder *f, const struct dc_chain_index *index,
+                   const struct dc_base_versions *versions, const char *etag,
+                   struct dc_err *err)
+{
+    dc_autofree char *name = dc_chain_name_beside(f->store->name, DC_BACKUP_ETAGS, err);
+    const char *own = index->objects[index->n_objects - 1].reference;
+    dc_autobuf struct dc_buf text = DC_BUF(TEXT_MAX);
+    char version[DC_SHA256_HEX];
+    struct dc_object head;
+
+    if (!name)
+        return -1;
+    (void)dc_buf_adds(&text, FIRST_LINE);
+    for (unsigned i = 0; i + 1 < index->n_objects; i++) {
+        memcpy(version, versions->of[i], sizeof version);
+        if (check_again(f, &index->objects[i], version, err) != 0)
+            return -1;
+        (void)dc_buf_addf(&text, "%s %s\n", index->objects[i].reference, version);
+    }
+    int rc = look_at(f, own, &head, version, err);
+    if (rc != 0 && err->kind != DC_DENIED) /* Tolerate write-only credentials. */
+        return -1;
+    dc_err_clear(err);
+    if (rc == 0 && dc_etag_is_same(head.etag, etag))
+        (void)dc_buf_addf(&text, "%s %s\n", own, version);
+    if (text.failed)
+        return dc_fail(err, DC_NO_MEMORY, 0, "versions of a chain");
+    return dc_put_text(f, &text, &(struct dc_written){.name = name}, err);
+}
+
+/* --- Reading the base index --- */
+
+struct index_reading {
+    struct dc_call_range range;
+    struct dc_chain_parser parser;
+};
+
+static int parse_index(struct dc_call_range *range, const void *data, size_t len,
+                       struct dc_err *err)
+{
+    struct dc_chain_parser *parser =
+        &dc_container_of(range, struct index_reading, range)->parser;
+
+    if (dc_chain_parse(parser, data, len, err) == 0)
+        return 0;
+    /*
+     * A replaced key starts a new chain, so that backups continue. A missing key is an error,
+     * so that they are not silently stored unencrypted.
+     */
+    if (err->kind == DC_DENIED)
+        err->kind = parser->key ? DC_CHANGED : DC_PRECONDITION;
+    if (err->kind == DC_PRECONDITION)
+        (void)dc_wrap(err, "the earlier backup");
+    return -1;
+}
+
+static void end_reading(struct index_reading *r)
+{
+    dc_chain_parser_done(&r->parser);
+}
+
+static int read_index(const struct dc_store_folder *f, struct dc_chain_index *ret,
+                      struct dc_err *err)
+{
+    DC_AUTO(end_reading)
+    struct index_reading r = {.range = {.end = UINT64_MAX, .take = parse_index},
+                              .parser = {.index = ret, .key = f->key}};
+
+    if (dc_folder_read_range(f, f->store->name, NULL, &r.range, err) != 0 ||
+        dc_chain_parse_end(&r.parser, err) != 0)
+        return -1;
+    if (r.parser.reader && dc_age_reader_identity(r.parser.reader) > 0)
+        return dc_fail(err, DC_CHANGED, 0, "the key was rotated since then");
+    if (ret->n_objects == DC_CHAIN_OBJECTS_MAX)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "the chain has %u objects, which is the limit",
+                       DC_CHAIN_OBJECTS_MAX);
+    return 0;
+}
+
+/*
+ * Turns a plain object name into "../DIRECTORY/NAME", as an index in a sibling directory needs
+ * it.
+ */
+static int refer_from_outside(char **reference, const char *folder, struct dc_err *err)
+{
+    if (!dc_chain_is_name(*reference))
+        return 0;
+    char *longer = dc_asprintf("../%s/%s", folder, *reference);
+    if (!longer)
+        return dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
+    free(*reference);
+    *reference = longer;
+    return 0;
+}
+
+/* Rejects a base object in the target directory, because this push would overwrite it. */
+static int refuse_own(const struct dc_store_folder *f, const char *reference,
+                      struct dc_err *err)
+{
+    const char *name;
+    const struct dc_store_folder there = dc_folder_locate(f, reference, &name);
+
+    if (!dc_ends_with(f->store->path, there.path + strlen("..")) &&
+        strcmp(f->store->path, there.path + strlen("../")) != 0)
+        return 0;
+    return dc_fail(err, DC_CHANGED, 0, "%.200s is in the directory that is being written",
+                   reference);
+}
+
+/* Reads the fingerprint list. *ret stays NULL if it is missing or access is denied. */
+static int read_versions(const struct dc_store_folder *f, char **ret, struct dc_err *err)
+{
+    dc_autofree char *name = dc_chain_name_beside(f->store->name, DC_BACKUP_ETAGS, err);
+
+    if (!name || (dc_folder_read(f, name, ret, err) != 0 && err->kind != DC_NOT_FOUND &&
+                  err->kind != DC_DENIED))
+        return -1;
+    dc_err_clear(err);
+    return 0;
+}
+
+/*
+ * Reads the base index and verifies its objects, which a lifecycle rule or another push may
+ * have deleted or replaced.
+ */
+static int read_and_check(const struct dc_store_folder *f, const char *since,
+                          struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
+                          struct dc_err *err)
+{
+    dc_autofree char *index = dc_chain_name_beside(f->store->name, DC_CHAIN_ENDING, err),
+                     *recorded = NULL;
+
+    if (!index || refer_from_outside(&index, since, err) != 0)
+        return -1;
+    const char *name;
+    const struct dc_store_folder there = dc_folder_locate(f, index, &name);
+    if (read_index(&there, ret, err) != 0 || read_versions(&there, &recorded, err) != 0)
+        return -1;
+    for (unsigned i = 0; i < ret->n_objects; i++) {
+        dc_autofree char *as = strdup(ret->objects[i].reference);
+        const struct base_object object = {ret, i, recorded ? recorded : "", as};
+
+        if (!as)
+            return dc_fail(err, DC_NO_MEMORY, 0, "index of a chain");
+        if (refer_from_outside(&ret->objects[i].reference, since, err) != 0 ||
+            refuse_own(f, ret->objects[i].reference, err) != 0 ||
+            check_object(f, &object, ret_versions, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+static bool is_in_unlisted_directory(const struct dc_store *store)
+{
+    const char *path = store->path + store->top; /* Empty, or it ends with a slash. */
+    char name[DC_CHAIN_NAME + 2];
+
+    if (!path[0])
+        return false;
+    const char *slash = memrchr(path, '/', strlen(path) - 1), *start = slash ? slash + 1 : path;
+
+    (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(start, "/"), start);
+    return !dc_folder_is_listed_name(name);
+}
+
+int dc_earlier_index_read(const struct dc_store_folder *f, const char *since,
+                          struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
+                          struct dc_err *why_not, struct dc_err *err)
+{
+    if (!dc_chain_is_name(since))
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "changes since \"%.100s\": expected the name of a directory next to "
+                       "that of the chain, with letters, digits, '.', '-' and '_'",
+                       since);
+    if (is_in_unlisted_directory(f->store)) {
+        (void)dc_fail(why_not, DC_PRECONDITION, 0,
+                      "the target directory is hidden or has an unprintable name, so pruning "
+                      "could delete the backup that it would depend on");
+        return 0;
+    }
+    if (read_and_check(f, since, ret, ret_versions, err) == 0)
+        return 0;
+    dc_chain_index_done(ret);
+    if (err->kind != DC_NOT_FOUND && err->kind != DC_CORRUPT && err->kind != DC_CHANGED &&
+        err->kind != DC_UNSUPPORTED)
+        return -1;
+    *why_not = *err;
+    dc_err_clear(err);
+    return 0;
+}

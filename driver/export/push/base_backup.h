@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * push/base_backup.h - loads and verifies the base backup that an incremental push continues.
+ */
+#pragma once
+#include "chain/index.h"
+#include "push/store_directory.h"
+
+/*
+ * To detect replaced objects, a list of fingerprints is stored next to each index (see
+ * chain/backup_names.h):
+ *
+ *   decant-etags 1
+ *   REFERENCE FINGERPRINT     the SHA-256 of the object's ETag and Last-Modified
+ *
+ * If an object's fingerprint still matches, only a sample of it is verified. Otherwise every
+ * block that the index uses is verified.
+ */
+
+/* The fingerprint of each object in an index, or "" if unknown. May be zero-initialised. */
+struct dc_base_versions {
+    char of[DC_CHAIN_OBJECTS_MAX][DC_SHA256_HEX];
+};
+
+/*
+ * Writes the fingerprint list next to the index at the store's URL. `etag` belongs to the
+ * index's last object, which was just uploaded. Fails with DC_CHANGED if a base object was
+ * replaced or deleted since it was verified.
+ */
+int dc_base_record(const struct dc_store_folder *f, const struct dc_chain_index *index,
+                   const struct dc_base_versions *versions, const char *etag,
+                   struct dc_err *err);
+
+/*
+ * Reads the index of the same name from the sibling directory `since`, and verifies its
+ * objects. The references in *ret are relative to f. If the chain cannot be continued, succeeds
+ * with an empty *ret and the reason in why_not. An unreachable store is an error.
+ */
+int dc_earlier_index_read(const struct dc_store_folder *f, const char *since,
+                          struct dc_chain_index *ret, struct dc_base_versions *ret_versions,
+                          struct dc_err *why_not, struct dc_err *err);

@@ -1,0 +1,774 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * push/directory_ownership.c - reserves, deletes, locks and transfers backup directories, based
+ * on their ownership markers.
+ */
+#include "push/directory_ownership.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text/text.h"
+#include "chain/backup_names.h"
+#include "chain/names.h"
+#include "decant/cleanup.h"
+#include "decant/log.h"
+#include "decant/logging.h"
+#include "push/owned_versions.h"
+#include "push/resumable_upload.h"
+#include "push/store_directory.h"
+#include "push/write_and_verify.h"
+
+#define NAME_SIZE (DC_OWNER_TEXT + DC_OWNER_SIZE + 1)
+
+/* --- The marker --- */
+
+static int write_text(const struct dc_store_folder *f, const char *name,
+                      const struct dc_buf *text, struct dc_err *err)
+{
+    return dc_put_text(f, text, &(struct dc_written){.name = name}, err);
+}
+
+static int take_names(const char *name, const char *owner, char ret_mark[DC_OWNER_TEXT],
+                      char ret_intent[NAME_SIZE], struct dc_err *err)
+{
+    if (!dc_folder_is_plain_name(name) || strlen(name) >= DC_OWNER_TEXT ||
+        !dc_folder_is_plain_name(owner) || strlen(owner) >= DC_OWNER_SIZE)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "expected an owner and a mark with letters, digits, '.', '-' and '_'");
+    memcpy(ret_mark, name, strlen(name) + 1);
+    (void)snprintf(ret_intent, NAME_SIZE, "%s_%s", name, owner);
+    return 0;
+}
+
+/* --- Reserve --- */
+
+struct reserving {
+    const struct dc_store_folder *folder;
+    const struct dc_reservation *wanted;
+    char mark[DC_OWNER_TEXT], intent[NAME_SIZE];
+    struct dc_buf text; /* The contents of the marker to write. */
+    struct survey {
+        /* If false, objects were probed by name, so other writers' intents are invisible. */
+        bool listed;
+        bool has_mark, is_complete;
+        /* A conflicting object and another writer's intent, each "" if none was found. */
+        char object[DC_OWNER_TEXT], intent[DC_OWNER_TEXT];
+    } seen;
+};
+
+static void note_name(struct reserving *r, const char *name)
+{
+    const size_t len = strlen(r->mark);
+
+    if (strcmp(name, r->mark) == 0)
+        r->seen.has_mark = true;
+    else if (strncmp(name, r->intent, len + 1) == 0 && strcmp(name, r->intent) != 0)
+        (void)snprintf(r->seen.intent, sizeof r->seen.intent, "%s", name);
+    for (size_t i = 0; i < r->wanted->n_absent && !r->seen.is_complete; i++) {
+        if (strcmp(name, r->wanted->absent[i]) != 0)
+            continue;
+        (void)snprintf(r->seen.object, sizeof r->seen.object, "%s", name);
+        r->seen.is_complete = dc_backup_is_manifests(name);
+    }
+}
+
+static int note_object(void *arg, const struct dc_object *o, struct dc_err *err)
+{
+    (void)err;
+    note_name(arg, o->name);
+    return 0;
+}
+
+static int note_if_there(struct reserving *r, const char *name, struct dc_err *err)
+{
+    bool has;
+
+    if (dc_folder_has(r->folder, name, &has, err) != 0)
+        return -1;
+    if (has)
+        note_name(r, name);
+    return 0;
+}
+
+static int note_version(void *arg, const struct dc_object *v, struct dc_err *err)
+{
+    struct reserving *r = arg;
+
+    if (v->kind != DC_OBJECT_DATA)
+        return 0;
+    if (strncmp(v->name, r->mark, strlen(r->mark)) != 0)
+        return note_object(arg, v, err);
+    if (strcmp(v->name, r->mark) == 0 && !r->seen.object[0])
+        memcpy(r->seen.object, r->mark, sizeof r->seen.object);
+    return 0;
+}
+
+/*
+ * With Object Lock, old versions also conflict, because a recovery would mistake them for this
+ * backup.
+ */
+static int survey_versions(struct reserving *r, struct dc_err *err)
+{
+    if (!r->wanted->is_locked || r->wanted->n_absent == 0 || r->seen.has_mark)
+        return 0;
+    return dc_folder_list_versions(r->folder, "", note_version, r, err);
+}
+
+static int survey_folder(struct reserving *r, struct dc_err *err)
+{
+    const struct dc_reservation *w = r->wanted;
+
+    r->seen = (struct survey){.listed = true};
+    if (dc_folder_list(r->folder, w->n_absent > 0 ? "" : r->mark, note_object, r, err) == 0)
+        return survey_versions(r, err);
+    if (err->kind != DC_DENIED)
+        return -1;
+    dc_err_clear(err);
+    r->seen = (struct survey){0};
+    if (note_if_there(r, r->mark, err) != 0)
+        return -1;
+    for (size_t i = 0; i < w->n_absent; i++) {
+        bool counts = !r->seen.has_mark || dc_backup_is_manifests(w->absent[i]);
+
+        if (counts && note_if_there(r, w->absent[i], err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+static bool is_free(const struct survey *s)
+{
+    return !s->has_mark && !s->object[0] && !s->intent[0];
+}
+
+static int create_mark(struct reserving *r, struct dc_err *err)
+{
+    enum dc_put_created created;
+
+    r->seen.has_mark = true;
+    if (dc_put_text_if_absent(r->folder, r->mark, &r->text, &created, err) != 0)
+        return -1;
+    return created == DC_PUT_UNKNOWN ? write_text(r->folder, r->mark, &r->text, err) : 0;
+}
+
+/*
+ * Tests for conditional write support by creating the intent object a second time, which must
+ * be rejected.
+ */
+static int check_conditions(struct reserving *r, struct dc_err *err)
+{
+    enum dc_put_created created;
+
+    if (dc_put_text_if_absent(r->folder, r->intent, &r->text, &created, err) != 0)
+        return -1;
+    if (created == DC_PUT_EXISTS)
+        return 0;
+    return dc_fail(
+        err, DC_DENIED, 0,
+        "%s: the store has no conditional writes, and these credentials may not list the "
+        "prefix, so another writer would not be detected; allow s3:ListBucket",
+        dc_folder_show(r->folder, r->mark));
+}
+
+static int compete(struct reserving *r, struct dc_err *err)
+{
+    struct dc_err ignored = {0}; /* The credentials may not allow deleting the intent. */
+    int rc = write_text(r->folder, r->intent, &r->text, err);
+
+    if (rc == 0)
+        rc = survey_folder(r, err);
+    if (rc == 0 && !r->seen.listed)
+        rc = check_conditions(r, err);
+    bool creates = rc == 0 && is_free(&r->seen);
+    /* A failed write of the marker may still take effect, so leave the intent in place. */
+    if (creates && create_mark(r, err) != 0)
+        return -1;
+    (void)dc_folder_remove(r->folder, r->intent, &ignored);
+    return rc;
+}
+
+static int read_owner(struct reserving *r, struct dc_folder_owner *ret, struct dc_err *err)
+{
+    dc_autofree char *mark = NULL;
+
+    if (dc_folder_read(r->folder, r->mark, &mark, err) != 0)
+        return -1;
+    dc_mark_parse_owner(mark, r->mark, ret);
+    if (!ret->owner[0] || strcmp(ret->owner, r->wanted->replaces) != 0 ||
+        strstr(mark, DC_MARK_OBJECT))
+        return 0;
+    free(dc_steal(mark));
+    if (write_text(r->folder, r->mark, &r->text, err) != 0 ||
+        dc_folder_read(r->folder, r->mark, &mark, err) != 0)
+        return -1;
+    dc_mark_parse_owner(mark, r->mark, ret);
+    return 0;
+}
+
+/* Builds the marker. Call this after a request, so that the store's clock is known. */
+static int make_mark(struct reserving *r, struct dc_err *err)
+{
+    const struct dc_reservation *w = r->wanted;
+    struct dc_folder_record record = {.time_s = dc_store_now(r->folder->store)};
+
+    dc_mark_begin(&r->text, w->owner, w->owner_name);
+    for (size_t i = 0; i < w->n_objects; i++)
+        dc_mark_add_line(&r->text, DC_MARK_OBJECT, w->objects[i]);
+    if (w->zone) {
+        (void)snprintf(record.zone, sizeof record.zone, "%s", w->zone);
+        (void)snprintf(record.since, sizeof record.since, "%s", w->since);
+        (void)snprintf(record.indications, sizeof record.indications, "%s",
+                       w->indications ? w->indications : "");
+        dc_mark_add_record(&r->text, &record);
+    }
+    for (size_t i = 0; i < w->n_lineages; i++)
+        dc_mark_add_line(&r->text, DC_MARK_LINEAGE, w->lineages[i]);
+    return dc_mark_end(&r->text, err);
+}
+
+static int reserve(struct reserving *r, struct dc_folder_owner *ret, struct dc_err *err)
+{
+    const struct dc_reservation *w = r->wanted;
+    struct dc_folder_owner found = {0};
+
+    if (survey_folder(r, err) != 0 || make_mark(r, err) != 0)
+        return -1;
+    if (!r->seen.has_mark && !r->seen.object[0] &&
+        (w->n_objects > 0 ? compete(r, err) : create_mark(r, err)) != 0)
+        return -1;
+    if (r->seen.has_mark && read_owner(r, &found, err) != 0)
+        return -1;
+    if (!r->seen.has_mark || r->seen.is_complete)
+        memcpy(found.obstacle, r->seen.object[0] ? r->seen.object : r->seen.intent,
+               sizeof found.obstacle);
+    *ret = found;
+    return 0;
+}
+
+static int note_any(void *arg, const struct dc_object *o, struct dc_err *err)
+{
+    (void)o, (void)err;
+    *(bool *)arg = true;
+    return 0;
+}
+
+static int reserve_hold(struct reserving *r, struct dc_folder_owner *ret, struct dc_err *err)
+{
+    bool is_complete = false;
+
+    if (dc_folder_list(r->folder, DC_BACKUP_MANIFESTS, note_any, &is_complete, err) != 0)
+        return -1;
+    if (is_complete)
+        return reserve(r, ret, err);
+    *ret = (struct dc_folder_owner){.obstacle = DC_BACKUP_MANIFESTS};
+    return 0;
+}
+
+static bool are_plain_names(const char *const *names, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (!dc_folder_is_plain_name(names[i]) || strlen(names[i]) >= DC_OWNER_TEXT)
+            return false;
+    return true;
+}
+
+int dc_owner_reserve(const struct dc_store_folder *f, const char *mark,
+                     const struct dc_reservation *wanted, struct dc_folder_owner *ret,
+                     struct dc_err *err)
+{
+    struct reserving r = {.folder = f, .wanted = wanted, .text = DC_BUF(DC_MARK_MAX)};
+
+    if (take_names(mark, wanted->owner, r.mark, r.intent, err) != 0)
+        return -1;
+    if (!are_plain_names(wanted->objects, wanted->n_objects) ||
+        !are_plain_names(wanted->absent, wanted->n_absent))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "expected names of objects with letters, digits, '.', '-' and '_'");
+    int rc = strcmp(r.mark, DC_BACKUP_HOLD) == 0 ? reserve_hold(&r, ret, err)
+                                                 : reserve(&r, ret, err);
+    dc_buf_free(&r.text);
+    return rc;
+}
+
+/* --- Remove --- */
+
+#define ANOTHER_OWNER "it has another owner"
+
+struct removing {
+    const struct dc_store_folder *folder;
+    char mark[DC_OWNER_TEXT], intent[NAME_SIZE];
+    char *text;      /* The marker's contents, or NULL if there is no marker. */
+    char *manifests; /* Loaded only for a directory without a marker. */
+    struct dc_buf made;
+    char version[DC_VERSION_SIZE]; /* The marker's version ID, or "" without versioning. */
+    const char *owner_name;        /* Display name for a marker that has to be created. */
+    /*
+     * A denial can only mean a missing permission, so falling back to delete markers is safe.
+     */
+    bool may_hide;
+    /* Results of the latest listing. */
+    struct found {
+        bool has_mark, has_manifests, has_index, has_hold, has_verdict;
+        unsigned count; /* Existing objects that the marker lists. */
+        uint64_t bytes; /* Total size of the volume data and indexes among them. */
+    } found;
+};
+
+static int count_object(void *arg, const struct dc_object *o, struct dc_err *err)
+{
+    struct removing *r = arg;
+    const char *name = o->name;
+    const bool is_manifests = dc_backup_is_manifests(name);
+
+    (void)err;
+    r->found.has_mark |= strcmp(name, r->mark) == 0;
+    r->found.has_manifests |= is_manifests;
+    r->found.has_hold |= strcmp(name, DC_BACKUP_HOLD) == 0;
+    r->found.has_verdict |= strcmp(name, DC_BACKUP_VERDICT) == 0;
+    r->found.has_index |= dc_ends_with(name, DC_CHAIN_ENDING);
+    if (!r->text || !dc_mark_has_object(r->text, name))
+        return 0;
+    r->found.count++;
+    if (!is_manifests && !dc_ends_with(name, DC_BACKUP_ETAGS))
+        r->found.bytes += o->size;
+    return 0;
+}
+
+static int count_objects(struct removing *r, struct dc_err *err)
+{
+    r->found = (struct found){0};
+    return dc_folder_list(r->folder, "", count_object, r, err);
+}
+
+static bool mentions(const char *text, char before, int len, const char *stem,
+                     const char *ending)
+{
+    char word[NAME_SIZE];
+
+    (void)snprintf(word, sizeof word, "%c%.*s%s", before, len, stem, ending);
+    return strstr(text, word) != NULL;
+}
+
+/*
+ * If o is the index of a volume in the manifests, adds it and its objects in this directory to
+ * the new marker.
+ */
+static int add_volume(void *arg, const struct dc_object *o, struct dc_err *err)
+{
+    static const char *const endings[] = {".zst", ".gz", DC_CHAIN_CHANGES};
+    struct removing *r = arg;
+    const char *name = o->name;
+    dc_autofree char *index = NULL;
+
+    if (!dc_ends_with(name, DC_CHAIN_ENDING) || !dc_chain_is_name(name))
+        return 0;
+    const int len = (int)(strlen(name) - strlen(DC_CHAIN_ENDING));
+    bool is_named = mentions(r->manifests, '/', len, name, DC_CHAIN_ENDING);
+    for (size_t i = 0; i < DC_LEN(endings); i++)
+        is_named = is_named || mentions(r->manifests, '/', len, name, endings[i]);
+    if (!is_named)
+        return 0;
+    if (dc_folder_read(r->folder, name, &index, err) != 0)
+        return -1;
+    (void)dc_buf_addf(&r->made, DC_MARK_OBJECT "%s" DC_MARK_OBJECT "%.*s" DC_BACKUP_ETAGS, name,
+                      len, name);
+    for (size_t i = 0; i < DC_LEN(endings); i++)
+        if (mentions(index, ' ', len, name, endings[i]))
+            (void)dc_buf_addf(&r->made, DC_MARK_OBJECT "%.*s%s", len, name, endings[i]);
+    return 0;
+}
+
+/*
+ * Creates a marker for a directory that has none. The manifests are deleted first, so the
+ * marker must record the objects that they reference.
+ */
+static int adopt_folder(struct removing *r, const struct dc_removal *w, const char **ret_kept,
+                        struct dc_err *err)
+{
+    if (!r->found.has_manifests) {
+        if (r->found.has_index)
+            *ret_kept = "it has neither an ownership marker nor " DC_BACKUP_MANIFESTS;
+        return 0;
+    }
+    dc_mark_begin(&r->made, w->owner, r->owner_name);
+    (void)dc_buf_adds(&r->made, DC_MARK_OBJECT DC_BACKUP_MANIFESTS);
+    if (dc_folder_read(r->folder, DC_BACKUP_MANIFESTS, &r->manifests, err) != 0 ||
+        dc_folder_list(r->folder, "", add_volume, r, err) != 0 ||
+        dc_mark_end(&r->made, err) != 0)
+        return -1;
+    r->text = strdup(r->made.data);
+    if (!r->text)
+        return dc_fail(err, DC_NO_MEMORY, 0, "owner's mark");
+    if (count_objects(r, err) != 0)
+        return -1;
+    if (w->unmarked_bytes == 0 || w->unmarked_bytes == r->found.bytes)
+        return write_text(r->folder, r->mark, &r->made, err);
+    *ret_kept = "its objects differ in size from those that were stored";
+    return 0;
+}
+
+static int fail_to_remove(const struct removing *r, struct dc_err *err)
+{
+    return dc_fail(
+        err, DC_REMOTE, 0,
+        "%s: the store still lists objects under this prefix after they were deleted",
+        dc_folder_show(r->folder, r->mark));
+}
+
+/*
+ * Returns whether the object is written by multipart upload. Metadata objects take a single
+ * request.
+ */
+static bool has_parts(const char *name)
+{
+    return !dc_backup_is_manifests(name) && !dc_ends_with(name, DC_CHAIN_ENDING) &&
+           !dc_ends_with(name, DC_BACKUP_ETAGS);
+}
+
+/*
+ * Deletes the test restore result, which no marker lists. Its versions remain if the bucket
+ * locks all objects by default.
+ */
+static int remove_verdict(const struct removing *r, struct dc_err *err)
+{
+    const struct dc_own_versions all = {.folder = r->folder};
+    struct dc_err ignored = {0};
+    bool had;
+
+    if (!r->found.has_verdict || strcmp(r->mark, DC_BACKUP_HOLD) == 0 ||
+        (r->version[0] &&
+         dc_own_versions_remove(&all, DC_BACKUP_VERDICT, "", &had, &ignored) == 0))
+        return 0;
+    return dc_folder_remove(r->folder, DC_BACKUP_VERDICT, err);
+}
+
+/*
+ * A backup counts as complete while its manifests exist, so confirm that they are gone before
+ * deleting further objects.
+ */
+static int remove_objects(struct removing *r, struct dc_err *err)
+{
+    char name[DC_OWNER_TEXT];
+
+    for (const char *at = r->text; (at = strstr(at, DC_MARK_OBJECT)); at++) {
+        dc_mark_line(at, DC_MARK_OBJECT, name, sizeof name);
+        if (!dc_folder_is_plain_name(name))
+            continue;
+        const bool is_manifests = dc_backup_is_manifests(name);
+        if (dc_folder_remove(r->folder, name, err) != 0 ||
+            (has_parts(name) && dc_unfinished_abort_all(r->folder, name, err) != 0) ||
+            (is_manifests && count_objects(r, err) != 0))
+            return -1;
+        if (is_manifests && r->found.has_manifests)
+            return fail_to_remove(r, err);
+    }
+    if (count_objects(r, err) != 0)
+        return -1;
+    if (r->found.count > 0)
+        return fail_to_remove(r, err);
+    if (remove_verdict(r, err) != 0 || dc_folder_remove(r->folder, r->intent, err) != 0 ||
+        dc_folder_remove(r->folder, r->mark, err) != 0 || count_objects(r, err) != 0)
+        return -1;
+    return r->found.has_mark ? fail_to_remove(r, err) : 0;
+}
+
+/* --- Removal in a versioned bucket --- */
+
+static bool is_own_name(void *arg, const char *name)
+{
+    const struct removing *r = arg;
+
+    return dc_mark_has_object(r->text, name) || strcmp(name, r->mark) == 0;
+}
+
+struct mark_search {
+    struct removing *r;
+    const char *owner;
+    /* When the backup started, or when the owner's oldest marker version was written. */
+    int64_t since_ms;
+    bool is_taken; /* A newer marker version shows that another owner has adopted the backup. */
+};
+
+static int read_mark_version(void *arg, const struct dc_object *v, struct dc_err *err)
+{
+    struct mark_search *s = arg;
+    struct removing *r = s->r;
+    dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
+    struct dc_folder_owner found;
+    struct dc_folder_record record;
+
+    if (v->kind == DC_OBJECT_MARKER || strcmp(v->name, r->mark) != 0)
+        return 0;
+    struct dc_object wanted = *v;
+    if (dc_folder_load(r->folder, r->mark, wanted.version, &text, err) != 0)
+        return -1;
+    dc_mark_parse_owner(text.data ? text.data : "", r->mark, &found);
+    if (strcmp(found.owner, s->owner) != 0) {
+        s->is_taken |= found.owner[0] && !r->version[0];
+        return 0;
+    }
+    free(r->text);
+    r->text = dc_steal(text.data);
+    memcpy(r->version, v->version, sizeof r->version);
+    s->since_ms = v->modified_ms;
+    /*
+     * Adoption rewrites the marker, so also consider the recorded start time, which may be a
+     * second ahead.
+     */
+    dc_mark_parse_record(r->text, &record);
+    if (record.time_s > 0)
+        s->since_ms = DC_MIN(s->since_ms, (record.time_s - 1) * 1000);
+    return 0;
+}
+
+static int hide_object(void *arg, const struct dc_object *o, struct dc_err *err)
+{
+    const struct removing *r = arg;
+
+    return dc_mark_has_object(r->text, o->name) ? dc_folder_remove(r->folder, o->name, err) : 0;
+}
+
+/*
+ * Versions older than the marker might belong to someone else, so they only get a delete
+ * marker.
+ */
+static int remove_own_versions(struct removing *r, const struct dc_own_versions *own,
+                               unsigned *ret_count, struct dc_err *err)
+{
+    char name[DC_OWNER_TEXT];
+    bool had;
+
+    for (const char *at = r->text; (at = strstr(at, DC_MARK_OBJECT)); at++) {
+        dc_mark_line(at, DC_MARK_OBJECT, name, sizeof name);
+        if (!dc_folder_is_plain_name(name))
+            continue;
+        if (dc_own_versions_remove(own, name, "", &had, err) != 0 ||
+            dc_folder_list(r->folder, name, hide_object, r, err) != 0 ||
+            (has_parts(name) && dc_unfinished_abort_all(r->folder, name, err) != 0))
+            return -1;
+        *ret_count += had;
+        r->may_hide &= !had;
+    }
+    if (count_objects(r, err) != 0)
+        return -1;
+    if (r->found.count > 0)
+        return fail_to_remove(r, err);
+    if (remove_verdict(r, err) != 0)
+        return -1;
+    /*
+     * The intent predates the marker, but its name includes the owner, so delete all its
+     * versions.
+     */
+    if (dc_own_versions_remove(&(struct dc_own_versions){.folder = r->folder}, r->intent, "",
+                               &had, err) != 0)
+        return -1;
+    return dc_own_versions_remove(own, r->mark, r->version, &had, err);
+}
+
+/*
+ * Deletes the owner's versions unless they are protected. Sets *ret_done to false if no version
+ * of the marker names the owner.
+ */
+static int remove_versions(struct removing *r, const struct dc_removal *w,
+                           struct dc_removed *ret, bool *ret_done, struct dc_err *err)
+{
+    struct mark_search mark = {.r = r, .owner = w->owner};
+
+    r->version[0] = '\0';
+    r->may_hide = !w->is_locked;
+    if (dc_folder_list_versions(r->folder, r->mark, read_mark_version, &mark, err) != 0)
+        return -1;
+    *ret_done = r->version[0];
+    if (!*ret_done)
+        return 0;
+    const struct dc_own_versions own = {r->folder, is_own_name, r,
+                                        w->is_locked ? 0 : mark.since_ms};
+    *ret = (struct dc_removed){.kept = mark.is_taken ? ANOTHER_OWNER : ""};
+    if (mark.is_taken)
+        return 0;
+    /*
+     * Check the protection of all versions, because hiding one that predates the marker would
+     * also break the backup.
+     */
+    const struct dc_own_versions all = {r->folder, is_own_name, r, 0};
+    struct dc_protection protection;
+    if (dc_own_versions_protection(&all, &protection, err) != 0)
+        return -1;
+    r->may_hide &= !protection.may_be_held;
+    ret->held = protection.is_held;
+    ret->locked_until_s = protection.is_held ? 0 : protection.until_s;
+    if (!protection.is_held && protection.until_s == 0)
+        return remove_own_versions(r, &own, &ret->count, err);
+    ret->kept = protection.is_held ? "it has a legal hold" : "it is locked";
+    return 0;
+}
+
+/*
+ * Falls back to plain deletes if an unlocked backup's credentials have no permissions for
+ * versions.
+ */
+static int remove_marked(struct removing *r, const struct dc_removal *w, struct dc_removed *ret,
+                         struct dc_err *err)
+{
+    const bool has_versions = r->version[0];
+    bool done = false;
+
+    if (has_versions && remove_versions(r, w, ret, &done, err) != 0) {
+        if (err->kind != DC_DENIED || !r->may_hide)
+            return -1;
+        dc_log(DC_LOG_WARN, "push",
+               "the backup only gets delete markers, and its versions stay",
+               {"error", err->msg});
+        dc_err_clear(err);
+        done = false;
+    }
+    if (done)
+        return 0;
+    *ret = (struct dc_removed){.kept = "", .count = r->found.count, .is_hidden = has_versions};
+    return remove_objects(r, err);
+}
+
+static int remove_backup(struct removing *r, const struct dc_removal *w, struct dc_removed *ret,
+                         struct dc_err *err)
+{
+    struct dc_removed result = {.kept = ""};
+    struct dc_folder_owner found;
+    const bool is_hold = strcmp(r->mark, DC_BACKUP_HOLD) == 0;
+    bool done = false;
+
+    if (count_objects(r, err) != 0)
+        return -1;
+    if (r->found.has_hold && !is_hold) {
+        *ret = (struct dc_removed){.kept = "it is held by its object " DC_BACKUP_HOLD,
+                                   .held = true};
+        return 0;
+    }
+    if (w->is_locked && remove_versions(r, w, ret, &done, err) != 0)
+        return -1;
+    if (done)
+        return 0;
+    if (r->found.has_mark) {
+        dc_autobuf struct dc_buf text = DC_BUF(DC_MIB);
+
+        /*
+         * Ignore a hold's version: a delete marker releases the hold even if the bucket has
+         * locked it.
+         */
+        if (dc_folder_load(r->folder, r->mark, is_hold ? NULL : r->version, &text, err) != 0)
+            return -1;
+        r->text = dc_steal(text.data);
+        if (count_objects(r, err) != 0)
+            return -1;
+        dc_mark_parse_owner(r->text, r->mark, &found);
+        if (strcmp(found.owner, w->owner) != 0)
+            result.kept = ANOTHER_OWNER;
+    } else if (w->unmarked && adopt_folder(r, w, &result.kept, err) != 0) {
+        return -1;
+    }
+    if (r->text && !result.kept[0] && remove_marked(r, w, &result, err) != 0)
+        return -1;
+    *ret = result;
+    return 0;
+}
+
+int dc_owner_remove(const struct dc_store_folder *f, const char *mark,
+                    const struct dc_removal *wanted, struct dc_removed *ret, struct dc_err *err)
+{
+    struct removing r = {
+        .folder = f, .made = DC_BUF(DC_MARK_MAX), .owner_name = "a schedule that deletes it"};
+    int rc = take_names(mark, wanted->owner, r.mark, r.intent, err) == 0
+                 ? remove_backup(&r, wanted, ret, err)
+                 : -1;
+
+    free(r.text);
+    free(r.manifests);
+    dc_buf_free(&r.made);
+    return rc;
+}
+
+/* --- Lock --- */
+
+static int lock_folder(struct removing *r, const char *owner, struct dc_err *err)
+{
+    const struct dc_own_versions own = {r->folder, is_own_name, r, 0};
+    struct mark_search mark = {.r = r, .owner = owner};
+
+    if (dc_folder_list_versions(r->folder, r->mark, read_mark_version, &mark, err) != 0)
+        return -1;
+    if (!r->version[0])
+        return dc_fail(err, DC_NOT_FOUND, 0,
+                       "%s: the bucket has no version of it with this owner; check with decant "
+                       "backups list whether the backup still exists",
+                       dc_folder_show(r->folder, r->mark));
+    return dc_own_versions_lock(&own, err);
+}
+
+int dc_owner_lock(const struct dc_store_folder *f, const char *mark, const char *owner,
+                  struct dc_err *err)
+{
+    struct removing r = {.folder = f};
+    const int rc =
+        take_names(mark, owner, r.mark, r.intent, err) == 0 ? lock_folder(&r, owner, err) : -1;
+
+    free(r.text);
+    return rc;
+}
+
+/* --- Take over --- */
+
+/* Changes only the owner and name lines of the marker. */
+static int rewrite_mark(struct removing *r, const struct dc_reservation *w, struct dc_err *err)
+{
+    struct dc_folder_owner found;
+
+    if (dc_folder_read(r->folder, r->mark, &r->text, err) != 0)
+        return -1;
+    dc_mark_parse_owner(r->text, r->mark, &found);
+    const char *objects = strstr(r->text, DC_MARK_OBJECT);
+    if (!objects || !found.owner[0] || strcmp(found.owner, w->replaces) != 0)
+        return 0;
+    dc_mark_begin(&r->made, w->owner, w->owner_name);
+    if (!dc_buf_adds(&r->made, objects))
+        return dc_fail(err, DC_NO_MEMORY, 0, "owner's mark");
+    return write_text(r->folder, r->mark, &r->made, err);
+}
+
+static int take_over_folder(struct removing *r, const struct dc_reservation *w, bool *ret,
+                            struct dc_err *err)
+{
+    const struct dc_removal unmarked = {.owner = w->owner, .unmarked = true};
+    dc_autofree char *mark = NULL;
+    struct dc_folder_owner found;
+    const char *kept;
+
+    *ret = false;
+    if (count_objects(r, err) != 0)
+        return -1;
+    if (!r->found.has_mark && (w->replaces[0] || !r->found.has_manifests))
+        return 0;
+    if ((r->found.has_mark ? rewrite_mark(r, w, err)
+                           : adopt_folder(r, &unmarked, &kept, err)) != 0 ||
+        dc_folder_read(r->folder, r->mark, &mark, err) != 0)
+        return -1;
+    dc_mark_parse_owner(mark, r->mark, &found);
+    *ret = strcmp(found.owner, w->owner) == 0;
+    return 0;
+}
+
+int dc_owner_take_over(const struct dc_store_folder *f, const char *mark,
+                       const struct dc_reservation *wanted, bool *ret, struct dc_err *err)
+{
+    struct removing r = {
+        .folder = f, .made = DC_BUF(DC_MARK_MAX), .owner_name = wanted->owner_name};
+    int rc = take_names(mark, wanted->owner, r.mark, r.intent, err) == 0
+                 ? take_over_folder(&r, wanted, ret, err)
+                 : -1;
+
+    free(r.text);
+    free(r.manifests);
+    dc_buf_free(&r.made);
+    return rc;
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * push/owner_marker.h - the ownership marker, which records who owns a backup directory and
+ * when the backup started. Does no I/O.
+ *
+ *   decant-owner 1
+ *   owner ID
+ *   name TEXT              the owner's display name
+ *   object NAME            one line per object that the owner may write
+ *   time SECONDS           the start time by the store's clock
+ *   clock MILLISECONDS     the writer's own time (optional)
+ *   zone NAME              the schedule's time zone
+ *   since DIRECTORY        the intended base backup
+ *   indications A,B        the snapshot's consistency
+ *   lineage VOLUME WORDS   one line per volume (see chain/lineage.h)
+ *   end
+ *
+ * Versions before 0.3.0 wrote no time, zone or since. Readers skip unknown lines. A new owner
+ * preserves everything from the first object line on.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "decant/err.h"
+
+#define DC_OWNER_SIZE   64
+#define DC_OWNER_TEXT   320
+#define DC_MARK_OBJECT  "\nobject "
+#define DC_MARK_LINEAGE "\nlineage "
+#define DC_MARK_MAX     ((size_t)960 * 1024)
+
+struct dc_buf;
+
+/*
+ * The owner of a directory. A reservation succeeded if `owner` is the requester and `obstacle`
+ * is empty.
+ */
+struct dc_folder_owner {
+    char owner[DC_OWNER_SIZE], owner_name[DC_OWNER_TEXT]; /* Empty if there is no owner. */
+    char obstacle[DC_OWNER_TEXT]; /* The name of a conflicting object, or "". */
+};
+
+/*
+ * Backup metadata that is stored in the marker so that it survives copying the bucket. Zeroed
+ * if absent.
+ */
+struct dc_folder_record {
+    int64_t time_s;
+    int64_t clock_ms; /* The writer's own time, which orders pushes within a second; or 0. */
+    char zone[65], since[DC_OWNER_TEXT], indications[200];
+};
+
+/*
+ * Parses the owner from the marker stored as `name`. A truncated or newer-format marker has no
+ * owner, and is reported as a conflicting object.
+ */
+void dc_mark_parse_owner(const char *mark, const char *name, struct dc_folder_owner *ret);
+void dc_mark_parse_record(const char *mark, struct dc_folder_record *ret);
+bool dc_mark_has_object(const char *mark, const char *name);
+
+/* To build a marker, call these in order, adding the object lines after dc_mark_begin(). */
+void dc_mark_begin(struct dc_buf *mark, const char *owner, const char *owner_name);
+void dc_mark_add_record(struct dc_buf *mark, const struct dc_folder_record *record);
+int dc_mark_end(struct dc_buf *mark, struct dc_err *err);
+
+/* --- Helpers for any text in this format. A key has the form "\nWORD ". --- */
+
+bool dc_mark_is_whole(const char *text, const char *first_line);
+/*
+ * Copies the value for key, replacing anything but printable ASCII with '?'. Writes "" if it is
+ * missing.
+ */
+void dc_mark_line(const char *text, const char *key, char *ret, size_t size);
+/* Returns 0 if the value is missing or invalid. */
+int64_t dc_mark_time(const char *text, const char *key);
+void dc_mark_add_line(struct dc_buf *text, const char *key, const char *value);

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * push/sandboxed_push.c - both ends of a sandboxed push. The child forwards the spec's
+ * callbacks to the parent as messages.
+ */
+#include "push/sandboxed_push.h"
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text/buf.h"
+#include "chain/names.h"
+#include "export/exported_file.h"
+#include "location/source_kinds.h"
+#include "registry/reference.h"
+#include "store/object.h"
+
+/* The fields of struct dc_push_spec that struct dc_task_call does not already carry. */
+struct order {
+    enum dc_export_format format;
+    enum dc_push_content content;
+    struct dc_object_lock lock;
+    unsigned connections, max_tries;
+    bool read_back, continues, is_standalone;
+    char disk_name[32];
+    /* One spare byte, so that a truncated name is still rejected as too long. */
+    char changes_since[DC_CHAIN_NAME + 2];
+};
+
+enum { IS_AT, IS_ABANDONED, IS_UNCHANGED };
+
+struct question {
+    uint32_t what;
+    struct dc_push_progress progress;
+    char waits[256];
+};
+
+/* --- The child's end --- */
+
+struct child_end {
+    const struct dc_task_call *call;
+    struct question told;
+};
+
+static bool ask_parent(const struct child_end *c, const struct question *q)
+{
+    return c->call->ask(c->call->arg, q, sizeof *q);
+}
+
+static bool is_child_stopped(void *arg)
+{
+    const struct child_end *c = arg;
+
+    return c->call->stopped(c->call->arg);
+}
+
+static bool is_abandoned(void *arg)
+{
+    return ask_parent(arg, &(struct question){.what = IS_ABANDONED});
+}
+
+static int check_disk(void *arg, struct dc_err *err)
+{
+    return ask_parent(arg, &(struct question){.what = IS_UNCHANGED})
+               ? 0
+               : dc_fail(err, DC_CHANGED, 0, "the disk has changed");
+}
+
+static void tell_progress(void *arg, const struct dc_push_progress *p)
+{
+    struct child_end *c = arg;
+    const struct dc_push_progress *told = &c->told.progress;
+
+    if (p->sent == told->sent && p->disk == told->disk && p->disk_size == told->disk_size &&
+        p->checked == told->checked && strcmp(p->waits, c->told.waits) == 0)
+        return;
+    c->told.progress = *p;
+    (void)snprintf(c->told.waits, sizeof c->told.waits, "%s", p->waits);
+    (void)ask_parent(c, &c->told);
+}
+
+static int run_push(const struct dc_task_call *call, struct dc_buf *output, struct dc_err *err)
+{
+    const struct order *o = call->input;
+    struct child_end c = {.call = call, .told.what = IS_AT};
+    const struct dc_push_spec spec = {.loop = call->loop,
+                                      .path = call->volume,
+                                      .format = o->format,
+                                      .content = o->content,
+                                      .disk_name = o->disk_name,
+                                      .to = call->server,
+                                      .changes_since = o->continues ? o->changes_since : NULL,
+                                      .is_standalone = o->is_standalone,
+                                      .lock = o->lock,
+                                      .memory_bytes = call->memory_bytes,
+                                      .read_back = o->read_back,
+                                      .connections = o->connections,
+                                      .max_tries = o->max_tries,
+                                      .stopped = is_child_stopped,
+                                      .abandoned = is_abandoned,
+                                      .check = check_disk,
+                                      .progress = tell_progress,
+                                      .arg = &c};
+    struct dc_push_result result;
+    const int rc = dc_source_has(&spec.to, DC_TRAIT_LAYERS)
+                       ? dc_push_to_registry(&spec, &result, err)
+                       : dc_push_to_bucket(&spec, &result, err);
+
+    (void)dc_buf_add(output, &result, sizeof result);
+    return rc;
+}
+
+const struct dc_task dc_push_task = {"push", run_push};
+
+/* --- The parent's end --- */
+
+struct parent_end {
+    const struct dc_push_spec *spec;
+    struct dc_err changed; /* The error from the spec's check() callback. */
+};
+
+static bool is_stopped(void *arg)
+{
+    const struct dc_push_spec *s = ((const struct parent_end *)arg)->spec;
+
+    return s->stopped(s->arg);
+}
+
+static bool answer_child(void *arg, const void *question, size_t len)
+{
+    struct parent_end *p = arg;
+    const struct dc_push_spec *s = p->spec;
+    struct question q;
+
+    if (len != sizeof q)
+        return false;
+    memcpy(&q, question, sizeof q);
+    if (q.what == IS_ABANDONED)
+        return s->abandoned && s->abandoned(s->arg);
+    if (q.what == IS_UNCHANGED)
+        return p->changed.kind == DC_OK && (!s->check || s->check(s->arg, &p->changed) == 0);
+    q.progress.waits = q.waits;
+    if (s->progress && dc_task_check_text(q.waits, sizeof q.waits))
+        s->progress(s->arg, &q.progress);
+    return true;
+}
+
+/*
+ * Validates the untrusted child's result, since the digest and version end up in manifests and
+ * URLs.
+ */
+static bool take_result(const struct dc_buf *output, struct dc_push_result *ret)
+{
+    struct dc_push_result r;
+
+    if (output->len != sizeof r)
+        return false;
+    memcpy(&r, output->data, sizeof r);
+    if (!dc_task_check_flag(&r.tree) || !dc_task_check_flag(&r.content.known) ||
+        !dc_task_check_flag(&r.content.has_disk_file) ||
+        !dc_task_check_text(r.content.left_out, sizeof r.content.left_out) ||
+        !dc_task_check_text(r.new_chain, sizeof r.new_chain) ||
+        !dc_task_check_text(r.digest, sizeof r.digest) ||
+        !dc_task_check_text(r.version, sizeof r.version) ||
+        (r.digest[0] && !dc_oci_digest_valid(r.digest)) ||
+        (r.version[0] && !dc_chain_is_version(r.version)))
+        return false;
+    r.progress.waits = "";
+    *ret = r;
+    return true;
+}
+
+int dc_push(const struct dc_confine_options *options, const struct dc_push_spec *spec,
+            struct dc_push_result *ret, struct dc_err *err)
+{
+    struct parent_end p = {.spec = spec};
+    struct order order = {.format = spec->format,
+                          .content = spec->content,
+                          .is_standalone = spec->is_standalone,
+                          .lock = spec->lock,
+                          .connections = spec->connections,
+                          .max_tries = spec->max_tries,
+                          .read_back = spec->read_back,
+                          .continues = spec->changes_since != NULL};
+    const struct dc_task_call call = {.loop = spec->loop,
+                                      .server = spec->to,
+                                      .volume = spec->path,
+                                      .memory_bytes = spec->memory_bytes,
+                                      .input = &order,
+                                      .input_len = sizeof order,
+                                      .stopped = is_stopped,
+                                      .ask = answer_child,
+                                      .arg = &p};
+    dc_autobuf struct dc_buf output = {0};
+
+    (void)snprintf(order.disk_name, sizeof order.disk_name, "%s", spec->disk_name);
+    if (order.continues)
+        (void)snprintf(order.changes_since, sizeof order.changes_since, "%s",
+                       spec->changes_since);
+    *ret = (struct dc_push_result){.progress.waits = ""};
+    const int rc = dc_task_run(options, &dc_push_task, &call, &output, err);
+    if (!take_result(&output, ret) && rc == 0)
+        return dc_task_refuse_output(err);
+    if (p.changed.kind != DC_OK)
+        *err = p.changed;
+    return err->kind == DC_OK ? 0 : -1;
+}

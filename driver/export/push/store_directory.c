@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+/* push/store_directory.c - stats, reads, lists and deletes the objects under one prefix. */
+#include "push/store_directory.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text/text.h"
+
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
+
+struct dc_store_folder dc_folder_of(struct dc_store *store)
+{
+    return (struct dc_store_folder){
+        .store = store, .key = store->access.spec->key, .sees_oldest = store->sees_oldest};
+}
+
+struct dc_store_folder dc_folder_locate(const struct dc_store_folder *f, const char *reference,
+                                        const char **ret_name)
+{
+    const char *slash = strrchr(reference, '/');
+    struct dc_store_folder there = *f;
+
+    *ret_name = slash ? slash + 1 : reference;
+    (void)snprintf(there.path, sizeof there.path, "%.*s", (int)(*ret_name - reference),
+                   reference);
+    return there;
+}
+
+bool dc_folder_is_plain_name(const char *name)
+{
+    return name[strspn(name, ".")] && !name[strspn(name, NAME_CHARACTERS)];
+}
+
+bool dc_folder_is_listed_name(const char *name)
+{
+    bool is_visible = name[0] && name[0] != '.' && strlen(name) <= DC_CHAIN_NAME;
+
+    while (is_visible && *name)
+        name += dc_visible_char(name, &is_visible);
+    return is_visible;
+}
+
+/* --- One object --- */
+
+struct search {
+    struct dc_store_call call;
+    struct dc_object oldest;
+};
+
+/*
+ * Processes a whole page on its first entry, and stops the listing once the oldest version is
+ * known.
+ */
+static int note_page(void *arg, const struct dc_object *o, struct dc_err *err)
+{
+    struct search *s = arg;
+
+    (void)err;
+    if (o == s->call.entries && dc_store_note_oldest(&s->call, &s->oldest))
+        s->call.more = false;
+    return 0;
+}
+
+int dc_folder_find_oldest(const struct dc_store_folder *f, const char *name,
+                          struct dc_object *ret, struct dc_err *err)
+{
+    struct search s = {.call = DC_FOLDER_CALL(f, LIST_VERSIONS, name)};
+
+    if (dc_store_run(&s.call, note_page, &s, err) != 0)
+        return -1;
+    if (!s.oldest.version[0])
+        return dc_fail(err, DC_NOT_FOUND, 0, "%s: the bucket has no version of it",
+                       dc_store_show(&s.call));
+    *ret = s.oldest;
+    return 0;
+}
+
+int dc_folder_look(const struct dc_store_folder *f, const char *name, struct dc_object *ret,
+                   struct dc_err *err)
+{
+    struct dc_store_call c = DC_FOLDER_CALL(f, LOOK, name);
+
+    if (f->sees_oldest)
+        return dc_folder_find_oldest(f, name, ret, err);
+    if (dc_store_run(&c, NULL, NULL, err) != 0)
+        return -1;
+    *ret = c.object;
+    return 0;
+}
+
+int dc_folder_has(const struct dc_store_folder *f, const char *name, bool *ret,
+                  struct dc_err *err)
+{
+    struct dc_object found;
+    const bool has = dc_folder_look(f, name, &found, err) == 0;
+
+    if (!has && err->kind != DC_NOT_FOUND && err->kind != DC_DENIED)
+        return -1;
+    dc_err_clear(err);
+    *ret = has;
+    return 0;
+}
+
+int dc_folder_read_range(const struct dc_store_folder *f, const char *name, char *version,
+                         struct dc_call_range *range, struct dc_err *err)
+{
+    const bool is_named = version && version[0];
+    struct dc_object oldest = {0};
+    struct dc_store_call c = DC_FOLDER_CALL(
+        f, READ, name, .version = is_named ? version : oldest.version, .range = range);
+
+    if ((f->sees_oldest && !is_named && dc_folder_find_oldest(f, name, &oldest, err) != 0) ||
+        dc_store_run(&c, NULL, NULL, err) != 0)
+        return -1;
+    if (version && !is_named)
+        memcpy(version, c.object.version, DC_VERSION_SIZE);
+    return 0;
+}
+
+struct loading {
+    struct dc_call_range range;
+    struct dc_buf *to;
+};
+
+static int add_to_buffer(struct dc_call_range *range, const void *data, size_t len,
+                         struct dc_err *err)
+{
+    struct dc_buf *to = dc_container_of(range, struct loading, range)->to;
+
+    return dc_buf_add(to, data, len) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "text of an object");
+}
+
+int dc_folder_load(const struct dc_store_folder *f, const char *name, char *version,
+                   struct dc_buf *ret, struct dc_err *err)
+{
+    struct loading l = {.range = {.end = DC_MIB, .take = add_to_buffer}, .to = ret};
+
+    if (dc_folder_read_range(f, name, version, &l.range, err) != 0)
+        return -1;
+    /* Make sure that an empty object yields "", not NULL. */
+    return add_to_buffer(&l.range, "", 0, err);
+}
+
+int dc_folder_read(const struct dc_store_folder *f, const char *name, char **ret,
+                   struct dc_err *err)
+{
+    dc_autobuf struct dc_buf data = DC_BUF(DC_MIB);
+
+    if (dc_folder_load(f, name, NULL, &data, err) != 0)
+        return -1;
+    *ret = dc_buf_steal(&data);
+    return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "text of an object");
+}
+
+int dc_folder_remove(const struct dc_store_folder *f, const char *name, struct dc_err *err)
+{
+    return dc_store_run(&DC_FOLDER_CALL(f, DELETE, name), NULL, NULL, err);
+}
+
+/* --- Lists --- */
+
+int dc_folder_list_versions(const struct dc_store_folder *f, const char *prefix,
+                            dc_object_fn *each, void *arg, struct dc_err *err)
+{
+    return dc_store_run(&DC_FOLDER_CALL(f, LIST_VERSIONS, prefix), each, arg, err);
+}
+
+/*
+ * Versions are listed newest first, so a name's oldest version is known once the next name
+ * appears.
+ */
+struct oldest_listing {
+    dc_object_fn *each;
+    void *arg;
+    struct dc_object last; /* The previous entry. Its name is NULL at first. */
+};
+
+static int note_version(void *arg, const struct dc_object *v, struct dc_err *err)
+{
+    struct oldest_listing *l = arg;
+
+    if (v->kind != DC_OBJECT_DATA)
+        return 0;
+    if (l->last.name && strcmp(v->name, l->last.name) != 0 &&
+        l->each(l->arg, &l->last, err) != 0)
+        return -1;
+    free(l->last.name);
+    l->last = *v;
+    l->last.name = strdup(v->name);
+    return l->last.name ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "list of versions");
+}
+
+int dc_folder_list(const struct dc_store_folder *f, const char *prefix, dc_object_fn *each,
+                   void *arg, struct dc_err *err)
+{
+    struct oldest_listing l = {.each = each, .arg = arg};
+
+    if (!f->sees_oldest)
+        return dc_store_run(&DC_FOLDER_CALL(f, LIST, prefix), each, arg, err);
+    int rc = dc_folder_list_versions(f, prefix, note_version, &l, err);
+    if (rc == 0 && l.last.name)
+        rc = each(arg, &l.last, err);
+    free(l.last.name);
+    return rc;
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * export/tar_block_boundaries.c - chooses shift-resistant block boundaries in a tar archive.
+ * Changing these rules would make the next incremental backup store every block again.
+ */
+#include "export/tar_block_boundaries.h"
+
+#include <stdlib.h>
+
+#include "archive/virtual_tar.h"
+#include "base/num.h"
+#include "export/compression.h"
+
+/* Blocks are at least one 512-byte tar record long, so this limit keeps pieces non-empty. */
+#define BLOCK_PIECES_MAX 512u
+
+/* Each block adds about 80 bytes to every index, which is 1 % of this size. */
+#define SMALL_BLOCK (8 * DC_KIB)
+
+struct cutting {
+    uint64_t *starts;
+    size_t n, max;
+    uint64_t block; /* Maximum block size. */
+    uint64_t small; /* Average size of a block of small files. */
+    uint64_t at;    /* Offset of the last boundary. */
+};
+
+/* Adds blocks up to offset `at`. Returns false if there are too many. */
+static bool cut_at(struct cutting *c, uint64_t at)
+{
+    for (; c->at < at; c->at = DC_MIN(c->at + c->block, at)) {
+        if (c->n == c->max)
+            return false;
+        c->starts[c->n++] = c->at;
+    }
+    return true;
+}
+
+static bool cut_tree(struct cutting *c, const struct dc_tar_file *tar)
+{
+    const uint64_t large = c->block / 2;
+
+    for (size_t i = 0; i < dc_tar_file_count(tar); i++) {
+        const struct dc_tar_member m = dc_tar_file_member(tar, i);
+        const uint64_t size = m.end - m.start;
+
+        if (size >= large && (!cut_at(c, m.content) || !cut_at(c, m.end)))
+            return false;
+        if (size < large && m.path_hash % c->small < size && !cut_at(c, m.start))
+            return false;
+    }
+    return cut_at(c, dc_tar_file_size(tar));
+}
+
+int dc_tree_cuts_make(const struct dc_tar_file *tar, size_t max_blocks,
+                      struct dc_tree_cuts *ret, struct dc_err *err)
+{
+    uint64_t *starts = calloc(max_blocks + 1, sizeof *starts);
+
+    *ret = (struct dc_tree_cuts){0};
+    if (!starts)
+        return dc_fail(err, DC_NO_MEMORY, 0, "blocks of the files");
+    for (uint64_t small = SMALL_BLOCK; 2 * small <= BLOCK_PIECES_MAX * DC_PACKING_PIECE;
+         small *= 2) {
+        const uint64_t pieces = DC_MAX(2 * small / DC_PACKING_PIECE, (uint64_t)1);
+        struct cutting c = {.starts = starts,
+                            .max = max_blocks,
+                            .block = pieces * DC_PACKING_PIECE,
+                            .small = small};
+
+        if (!cut_tree(&c, tar))
+            continue;
+        starts[c.n] = dc_tar_file_size(tar);
+        *ret = (struct dc_tree_cuts){starts, c.n, pieces};
+        return 0;
+    }
+    free(starts);
+    return 0;
+}
+
+bool dc_tree_cuts_are_sound(const struct dc_tree_cuts *c, uint64_t size)
+{
+    if (c->blocks == 0 || c->block_pieces == 0 || c->block_pieces > BLOCK_PIECES_MAX ||
+        c->starts[0] != 0 || c->starts[c->blocks] != size)
+        return false;
+    for (size_t i = 0; i < c->blocks; i++) {
+        const uint64_t bytes = c->starts[i + 1] - c->starts[i];
+
+        if (bytes < c->block_pieces || bytes > c->block_pieces * DC_PACKING_PIECE)
+            return false;
+    }
+    return true;
+}
+
+void dc_tree_cuts_done(struct dc_tree_cuts *c)
+{
+    free(c->starts);
+    *c = (struct dc_tree_cuts){0};
+}
+
+uint64_t dc_tree_cuts_start(const struct dc_tree_cuts *c, uint64_t piece)
+{
+    const uint64_t *block = &c->starts[piece / c->block_pieces];
+    const uint64_t part = piece % c->block_pieces;
+
+    return part == 0 ? block[0] : block[0] + (block[1] - block[0]) * part / c->block_pieces;
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * gateway/locate_agent.c - decides which agent receives an upload. The JSON fields are defined
+ * in deploy/crds/uploads.yaml.
+ */
+#include "gateway/locate_agent.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text/json.h"
+#include "base/time/clock.h"
+
+/* Minimum interval between reads of the Upload while a client waits for its agent. */
+#define LOOK_EVERY_NS DC_NS_PER_S
+
+void dc_gw_locator_init(struct dc_gw_locator *l, const struct dc_gw_wanted *wanted)
+{
+    bool named = wanted->location.node[0];
+
+    *l = (struct dc_gw_locator){.wanted = *wanted,
+                                .where = named ? DC_GW_THERE : DC_GW_EVERYWHERE,
+                                .location = wanted->location,
+                                .outdated = !named};
+}
+
+static int fail_moved(struct dc_gw_locator *l, const json_t *upload, struct dc_err *err)
+{
+    const char *secret = dc_json_text_or_empty(upload, "status.tokenSecret");
+
+    l->moved = true;
+    return dc_fail(err, DC_DENIED, 0,
+                   "Upload %s has moved to node %s, and this token is for node %s: read the "
+                   "new one from key token of Secret %s (status.tokenSecret of the Upload), "
+                   "then send from the byte that HEAD reports",
+                   l->wanted.upload, dc_json_text_or_empty(upload, "status.node"),
+                   l->wanted.location.node, secret);
+}
+
+/*
+ * Handles older controllers, which set no status.node. All agents are queried if the Upload is
+ * Ready or the token specifies a fill.
+ */
+static enum dc_gw_where locate_unnamed(const struct dc_gw_locator *l, const json_t *upload)
+{
+    return l->wanted.fill_id[0] || dc_json_has_condition(upload, "Ready") ? DC_GW_EVERYWHERE
+                                                                          : DC_GW_NOWHERE;
+}
+
+/*
+ * Updates the location from the Upload's status. A token that specifies a node is valid only
+ * there.
+ */
+static int take_location(struct dc_gw_locator *l, const json_t *upload, struct dc_err *err)
+{
+    const char *node = dc_json_str(upload, "status.node");
+    int64_t capacity = dc_json_int(upload, "status.capacity");
+    bool bound = l->wanted.location.node[0];
+
+    if (bound && (!node || strcmp(node, l->wanted.location.node) != 0))
+        return node && node[0] && dc_json_has_condition(upload, "Ready")
+                   ? fail_moved(l, upload, err)
+                   : 0;
+    if (!node) {
+        l->where = locate_unnamed(l, upload);
+        return 0;
+    }
+    l->where = node[0] ? DC_GW_THERE : DC_GW_NOWHERE;
+    l->location.capacity = capacity > 0 ? (uint64_t)capacity : 0;
+    (void)snprintf(l->location.node, sizeof l->location.node, "%s", node);
+    (void)snprintf(l->location.agent, sizeof l->location.agent, "%s",
+                   dc_json_text_or_empty(upload, "status.agent"));
+    return 0;
+}
+
+/* Reads the Upload again. Keeps the old location if the API server does not respond. */
+static int read_upload(struct dc_gw_locator *l, struct dc_err *err)
+{
+    dc_autojson json_t *upload = NULL;
+    const struct dc_gw_objects *objects = l->wanted.objects;
+    struct dc_err why = {0};
+
+    l->looked_ns = dc_clock_ns();
+    l->outdated = false;
+    if (objects->get(objects->arg, DC_GW_KIND_UPLOAD, l->wanted.upload, &upload, &why) == 0)
+        return take_location(l, upload, err);
+    if (why.kind == DC_NOT_FOUND && !l->wanted.fill_id[0])
+        l->where = DC_GW_NOWHERE;
+    return 0;
+}
+
+int dc_gw_locate(struct dc_gw_locator *l, struct dc_gw_agent **ret,
+                 Decant__V1alpha1__UploadState **ret_state, struct dc_err *err)
+{
+    const struct dc_gw_wanted *w = &l->wanted;
+    bool due = l->looked_ns == 0 || dc_clock_ns() - l->looked_ns >= LOOK_EVERY_NS;
+
+    if (l->outdated && due && w->objects && read_upload(l, err) != 0)
+        return -1;
+    int rc = l->where == DC_GW_NOWHERE
+                 ? dc_fail(err, DC_NOT_FOUND, 0,
+                           "no PVC is waiting for Upload %s; check the status of the Upload",
+                           w->upload)
+                 : dc_gw_agents_find(w->agents, l->where == DC_GW_THERE ? &l->location : NULL,
+                                     w->upload, w->fill_id, ret, ret_state, err);
+    l->outdated = rc != 0;
+    return rc;
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+/* node/jobs/memory_budget.c - grants and tracks memory reservations. */
+#include "node/jobs/memory_budget.h"
+
+#include "base/fair_share.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+
+/* Memory use of the idle agent and its pre-started child process, including their code. */
+#define AGENT_BYTES (32 * DC_MIB)
+/* One sixteenth of the limit is left for RPCs, queued jobs, sockets and dirty pages. */
+#define SLACK_SHARE   16
+#define RESERVE_SHARE 4
+
+uint64_t dc_budget_of_limit(uint64_t limit)
+{
+    const uint64_t own = AGENT_BYTES + limit / SLACK_SHARE;
+
+    return limit - DC_MIN(own, limit / 4);
+}
+
+bool dc_hold_is_first(const struct dc_hold *h)
+{
+    for (const struct dc_hold *other = LIST_FIRST(&h->budget->holds); other;
+         other = LIST_NEXT(other, link)) {
+        if (other != h && other->claim && dc_same_namespace(other->claim, h->claim))
+            return false;
+    }
+    return true;
+}
+
+static bool can_have(const struct dc_hold *h, uint64_t bytes)
+{
+    const struct dc_budget *b = h->budget;
+
+    if (bytes <= h->held || b->bytes == 0)
+        return true;
+    const uint64_t all = b->held - h->held + bytes;
+    if (all > b->bytes)
+        return false;
+    return all <= b->bytes - b->bytes / RESERVE_SHARE || !h->claim ||
+           (h->is_upload && h->held > 0) || dc_hold_is_first(h);
+}
+
+/* If the limit is below the estimate, one job at a time may still try to run. */
+bool dc_hold_fits(const struct dc_hold *h)
+{
+    return can_have(h, h->wanted) || h->budget->held == 0;
+}
+
+bool dc_hold_may_wait(const struct dc_hold *h)
+{
+    return h->wanted > h->held;
+}
+
+void dc_hold_set(struct dc_hold *h, uint64_t bytes)
+{
+    struct dc_budget *b = h->budget;
+
+    if (bytes == h->held)
+        return;
+    if (h->held == 0)
+        LIST_INSERT_HEAD(&b->holds, h, link);
+    if (bytes == 0)
+        LIST_REMOVE(h, link);
+    b->held = b->held - h->held + bytes;
+    h->held = bytes;
+    dc_monitor_wake_all(b->monitor);
+}
+
+static bool cover_engine(struct dc_memory_account *account, uint64_t bytes)
+{
+    struct dc_hold *h = dc_container_of(account, struct dc_hold, account);
+    struct dc_budget *b = h->budget;
+    /* Clamp the request, because it comes from an untrusted child process. */
+    const uint64_t all = h->beside + DC_MIN(bytes, b->bytes + 1);
+
+    dc_monitor_lock(b->monitor);
+    const bool can = can_have(h, all);
+    if (can)
+        dc_hold_set(h, DC_MAX(all, h->held));
+    h->wanted = can || all > b->bytes ? h->held : all;
+    dc_monitor_unlock(b->monitor);
+    return can;
+}
+
+void dc_hold_init(struct dc_hold *h, struct dc_budget *b, uint64_t beside, uint64_t expected)
+{
+    *h = (struct dc_hold){.account.covers = cover_engine,
+                          .budget = b,
+                          .beside = beside,
+                          .wanted = beside + expected};
+}
+
+void dc_hold_reserve(struct dc_hold *h, uint64_t expected)
+{
+    const uint64_t bytes = DC_MIN(h->beside + expected, h->budget->bytes / 2);
+
+    h->wanted = DC_MAX(h->wanted, bytes);
+}
+
+struct dc_memory_account *dc_hold_account(struct dc_hold *h)
+{
+    return h->budget->bytes > 0 ? &h->account : NULL;
+}

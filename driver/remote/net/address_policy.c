@@ -1,0 +1,350 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * net/address_policy.c - matches addresses against CIDR blocks and this host's own addresses.
+ */
+#include "net/address_policy.h"
+
+#include <arpa/inet.h>
+#include <ifaddrs.h>
+#include <netinet/in.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "base/num.h"
+#include "base/system/sandbox_broker.h"
+#include "decant/cleanup.h"
+#include "net/host_address.h"
+
+/* --- Addresses of this host --- */
+
+#define LINE_MAX_BYTES 512
+
+static const void *bytes_of(const struct sockaddr *a)
+{
+    if (a->sa_family == AF_INET)
+        return (const char *)a + offsetof(struct sockaddr_in, sin_addr);
+    if (a->sa_family == AF_INET6)
+        return (const char *)a + offsetof(struct sockaddr_in6, sin6_addr);
+    return NULL;
+}
+
+bool dc_machine_has(int family, const uint8_t *address)
+{
+    size_t len = family == AF_INET ? 4 : 16;
+    struct ifaddrs *all;
+    bool found = false;
+
+    if (getifaddrs(&all) != 0)
+        return true;
+    for (const struct ifaddrs *i = all; i && !found; i = i->ifa_next)
+        found = i->ifa_addr && i->ifa_addr->sa_family == family &&
+                strcmp(i->ifa_name, "kube-ipvs0") != 0 &&
+                memcmp(bytes_of(i->ifa_addr), address, len) == 0;
+    freeifaddrs(all);
+    return found;
+}
+
+/*
+ * In /proc/net/route, the gateway is the third column, printed as a native-endian hex number
+ * (proc_net(5)).
+ */
+static bool is_route4(const char *line, const uint8_t *address)
+{
+    char hop[9];
+
+    if (sscanf(line, "%*s %*s %8s", hop) != 1)
+        return false;
+    uint32_t gateway = (uint32_t)strtoul(hop, NULL, 16);
+    return gateway != 0 && memcmp(&gateway, address, sizeof gateway) == 0;
+}
+
+/*
+ * In /proc/net/ipv6_route, the next hop is the fifth column, as 32 hex digits in network order
+ * (Linux, net/ipv6/route.c).
+ */
+static bool is_route6(const char *line, const uint8_t *address)
+{
+    char text[2 * 16 + 1], hop[2 * 16 + 1];
+
+    for (size_t i = 0; i < 16; i++)
+        (void)snprintf(text + 2 * i, 3, "%02x", address[i]);
+    return sscanf(line, "%*s %*s %*s %*s %32s", hop) == 1 && strcmp(hop, text) == 0;
+}
+
+bool dc_machine_gateway(int family, const uint8_t *address)
+{
+    bool four = family == AF_INET, found = false;
+    FILE *routes = fopen(four ? "/proc/self/net/route" : "/proc/self/net/ipv6_route", "re");
+    char line[LINE_MAX_BYTES];
+
+    /*
+     * Fail safe for IPv4. The IPv6 file is missing if IPv6 is disabled, and then no gateway is
+     * reachable.
+     */
+    if (!routes)
+        return four;
+    while (!found && fgets(line, sizeof line, routes))
+        found = four ? is_route4(line, address) : is_route6(line, address);
+    fclose(routes);
+    return found;
+}
+
+/* --- CIDR blocks --- */
+
+/* An IP address in network byte order. IPv4 uses the first four bytes. */
+struct address {
+    int family;
+    uint8_t bytes[16];
+};
+
+struct block {
+    /* If set, this function matches addresses instead of `at` and `bits`. */
+    bool (*is)(int family, const uint8_t *address);
+    struct address at;
+    unsigned bits;
+    char text[DC_ADDRESS_TEXT]; /* The original entry, for messages. */
+};
+
+struct dc_addresses {
+    struct block *allow, *deny;
+    size_t n_allow, n_deny;
+};
+
+/* RFC 4291 section 2.5.5.2: ::ffff:a.b.c.d is the IPv4 address a.b.c.d. */
+static const uint8_t mapped_prefix[12] = {[10] = 0xff, [11] = 0xff};
+
+static bool is_mapped(const struct address *a)
+{
+    return a->family == AF_INET6 && memcmp(a->bytes, mapped_prefix, sizeof mapped_prefix) == 0;
+}
+
+static struct address unmap_ipv4(const struct address *a)
+{
+    struct address v4 = {.family = AF_INET};
+
+    if (!is_mapped(a))
+        return *a;
+    memcpy(v4.bytes, a->bytes + sizeof mapped_prefix, 4);
+    return v4;
+}
+
+static bool address_read(const char *text, struct address *ret)
+{
+    *ret = (struct address){.family = strchr(text, ':') ? AF_INET6 : AF_INET};
+    return inet_pton(ret->family, text, ret->bytes) == 1;
+}
+
+static bool block_parse(const char *text, struct block *ret)
+{
+    struct block b = {0};
+    char address[DC_ADDRESS_TEXT];
+    const char *slash = strchr(text, '/');
+    size_t len = slash ? (size_t)(slash - text) : strlen(text);
+    uint64_t bits = 0;
+
+    if (strlen(text) >= sizeof b.text)
+        return false;
+    memcpy(b.text, text, strlen(text) + 1);
+    b.is = strcmp(text, DC_ADDRESSES_MACHINE) == 0   ? dc_machine_has
+           : strcmp(text, DC_ADDRESSES_GATEWAY) == 0 ? dc_machine_gateway
+                                                     : NULL;
+    if (b.is) {
+        *ret = b;
+        return true;
+    }
+    memcpy(address, text, len);
+    address[len] = '\0';
+    if (!address_read(address, &b.at))
+        return false;
+    unsigned most = b.at.family == AF_INET ? 32 : 128;
+    if (slash && (!dc_parse_u64(slash + 1, &bits) || bits > most))
+        return false;
+    b.bits = slash ? (unsigned)bits : most;
+    if (is_mapped(&b.at) && b.bits >= 96) {
+        b.at = unmap_ipv4(&b.at);
+        b.bits -= 96;
+    }
+    *ret = b;
+    return true;
+}
+
+static int list_parse(const char *const *list, const char *name, struct block **ret,
+                      size_t *ret_n, struct dc_err *err)
+{
+    size_t n = 0;
+
+    while (list && n <= DC_ADDRESSES_MAX && list[n])
+        n++;
+    if (n > DC_ADDRESSES_MAX)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "the list of addresses to %s has more than %d "
+                       "entries",
+                       name, DC_ADDRESSES_MAX);
+    if (n == 0)
+        return 0;
+    dc_autofree struct block *blocks = calloc(n, sizeof *blocks);
+    if (!blocks)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of addresses");
+    for (size_t i = 0; i < n; i++) {
+        if (!block_parse(list[i], &blocks[i]))
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "\"%.80s\" in the list of addresses to %s is neither an address nor "
+                           "a block; expected for example 10.0.0.0/8, 192.0.2.1 or fd00::/8",
+                           list[i], name);
+    }
+    *ret = dc_steal(blocks);
+    *ret_n = n;
+    return 0;
+}
+
+static void addresses_free_at(struct dc_addresses **a)
+{
+    dc_addresses_free(*a);
+}
+
+int dc_addresses_new(const char *const *allow, const char *const *deny,
+                     struct dc_addresses **ret, struct dc_err *err)
+{
+    DC_AUTO(addresses_free_at) struct dc_addresses *a = calloc(1, sizeof *a);
+
+    if (!a)
+        return dc_fail(err, DC_NO_MEMORY, 0, "list of addresses");
+    if (list_parse(allow, "allow", &a->allow, &a->n_allow, err) != 0 ||
+        list_parse(deny, "deny", &a->deny, &a->n_deny, err) != 0)
+        return -1;
+    *ret = dc_steal(a);
+    return 0;
+}
+
+void dc_addresses_free(struct dc_addresses *a)
+{
+    if (!a)
+        return;
+    free(a->allow);
+    free(a->deny);
+    free(a);
+}
+
+static bool is_inside(const struct address *a, const struct block *b)
+{
+    unsigned whole = b->bits / 8, rest = b->bits % 8;
+
+    if (b->is && dc_broker())
+        return dc_broker()->is_machine(b->is == dc_machine_gateway, a->family, a->bytes);
+    if (b->is)
+        return b->is(a->family, a->bytes);
+    if (a->family != b->at.family || memcmp(a->bytes, b->at.bytes, whole) != 0)
+        return false;
+    return rest == 0 || ((a->bytes[whole] ^ b->at.bytes[whole]) >> (8 - rest)) == 0;
+}
+
+static const struct block *find_block(const struct block *blocks, size_t n,
+                                      const struct address *a)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (is_inside(a, &blocks[i]))
+            return &blocks[i];
+    }
+    return NULL;
+}
+
+static const struct block *find_refusing_block(const struct dc_addresses *p,
+                                               const struct address *a)
+{
+    const struct block *by = find_block(p->deny, p->n_deny, a);
+
+    return by && !find_block(p->allow, p->n_allow, a) ? by : NULL;
+}
+
+/*
+ * If a is 0.0.0.0 or ::, sets *ret to the loopback address that it connects to and returns
+ * true.
+ */
+static bool this_host(const struct address *a, struct address *ret)
+{
+    static const uint8_t none[16] = {0};
+
+    if (memcmp(a->bytes, none, sizeof none) != 0)
+        return false;
+    *ret = (struct address){.family = a->family};
+    if (a->family == AF_INET)
+        ret->bytes[0] = 127;
+    ret->bytes[a->family == AF_INET ? 3 : 15] = 1;
+    return true;
+}
+
+static bool address_of(const struct sockaddr *to, struct address *ret)
+{
+    *ret = (struct address){.family = to->sa_family};
+    if (to->sa_family == AF_INET) {
+        struct sockaddr_in v4;
+
+        memcpy(&v4, to, sizeof v4);
+        memcpy(ret->bytes, &v4.sin_addr, 4);
+        return true;
+    }
+    if (to->sa_family == AF_INET6) {
+        struct sockaddr_in6 v6;
+
+        memcpy(&v6, to, sizeof v6);
+        memcpy(ret->bytes, &v6.sin6_addr, 16);
+        return true;
+    }
+    return false;
+}
+
+bool dc_addresses_matter(const struct dc_addresses *a)
+{
+    return a && a->n_deny > 0;
+}
+
+static bool list_same(const struct block *a, size_t n_a, const struct block *b, size_t n_b)
+{
+    for (size_t i = 0; n_a == n_b && i < n_a; i++) {
+        if (strcmp(a[i].text, b[i].text) != 0)
+            return false;
+    }
+    return n_a == n_b;
+}
+
+bool dc_addresses_same(const struct dc_addresses *a, const struct dc_addresses *b)
+{
+    if (!dc_addresses_matter(a) || !dc_addresses_matter(b))
+        return dc_addresses_matter(a) == dc_addresses_matter(b);
+    return list_same(a->allow, a->n_allow, b->allow, b->n_allow) &&
+           list_same(a->deny, a->n_deny, b->deny, b->n_deny);
+}
+
+bool dc_addresses_allow(const struct dc_addresses *a, const struct sockaddr *to,
+                        const char **ret_rule)
+{
+    struct address at, loopback;
+    const struct block *by = NULL;
+
+    if (!dc_addresses_matter(a))
+        return true;
+    if (!address_of(to, &at)) {
+        *ret_rule = "neither IPv4 nor IPv6";
+        return false;
+    }
+    at = unmap_ipv4(&at);
+    by = find_refusing_block(a, &at);
+    if (!by && this_host(&at, &loopback))
+        by = find_refusing_block(a, &loopback);
+    if (by)
+        *ret_rule = by->text;
+    return !by;
+}
+
+const char *dc_address_text(const struct sockaddr *to, char ret[DC_ADDRESS_TEXT])
+{
+    struct address at;
+
+    if (!address_of(to, &at) || !inet_ntop(at.family, at.bytes, ret, DC_ADDRESS_TEXT))
+        memcpy(ret, "an unknown address", sizeof "an unknown address");
+    return ret;
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+/* net/address_policy.h - allow and deny lists for the addresses of outgoing connections. */
+#pragma once
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/socket.h>
+
+#include "decant/err.h"
+
+struct dc_addresses;
+
+/*
+ * Special list entries that match this host's current addresses or gateways. They are evaluated
+ * on each check by dc_machine_has() and dc_machine_gateway().
+ */
+#define DC_ADDRESSES_MACHINE "this machine's interfaces"
+#define DC_ADDRESSES_GATEWAY "this machine's gateways"
+
+#define DC_ADDRESSES_MAX 256 /* Maximum entries per list, ample for a hand-written policy. */
+#define DC_ADDRESS_TEXT  64
+
+/*
+ * Creates a policy from two NULL-terminated lists, either of which may be NULL. An entry is a
+ * CIDR block ("10.0.0.0/8", "fd00::/8"), a single address, DC_ADDRESSES_MACHINE or
+ * DC_ADDRESSES_GATEWAY. Host bits in a block are ignored. Fails with DC_BAD_INPUT for an
+ * invalid entry. Free *ret with dc_addresses_free().
+ */
+int dc_addresses_new(const char *const *allow, const char *const *deny,
+                     struct dc_addresses **ret, struct dc_err *err);
+void dc_addresses_free(struct dc_addresses *a); /* NULL is allowed */
+
+/*
+ * Returns whether the policy allows connecting to an address. If not, *ret_rule is the matching
+ * deny entry. A NULL policy, or one with no deny list, allows everything. Otherwise an address
+ * is refused if it is in the deny list but not in the allow list, or is neither IPv4 nor IPv6.
+ *
+ * IPv4-mapped addresses (::ffff:0:0/96) are checked against the IPv4 entries. 0.0.0.0 and ::
+ * also require loopback to be allowed, because the kernel connects them to it.
+ */
+bool dc_addresses_allow(const struct dc_addresses *a, const struct sockaddr *to,
+                        const char **ret_rule);
+
+/* Returns whether the policy has any deny entries. */
+bool dc_addresses_matter(const struct dc_addresses *a);
+/*
+ * Returns whether two policies have the same entries in the same order, or both deny nothing.
+ */
+bool dc_addresses_same(const struct dc_addresses *a, const struct dc_addresses *b);
+
+/* Formats an address for messages, such as "127.0.0.1" or "::1". Returns ret. */
+const char *dc_address_text(const struct sockaddr *to, char ret[DC_ADDRESS_TEXT]);

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * net/connection_tuner.h - tunes the number of parallel connections of a transfer. The caller
+ * supplies the measurements.
+ *
+ * Stores and registries throttle each connection, so the count is doubled while throughput
+ * improves, and halved when the server rejects a request. Networks change, so more connections
+ * are tried again after a pause.
+ *
+ * One connection means a single continuous stream. Ranged parts cost a round trip each, so a
+ * few connections can be slower than the stream. Each step is therefore compared with the
+ * previous one, and only the final result with the stream.
+ */
+#pragma once
+#include <stdbool.h>
+#include <stdint.h>
+
+#define DC_WIDTH_MOST 32u
+
+/* Tuning state. Set `connections` and zero the rest. Rates are in bytes per second. */
+struct dc_width {
+    unsigned connections;
+    bool is_trial;
+    unsigned before;      /* Connection count before the current trial. */
+    uint64_t rate_before; /* Throughput before the current trial. */
+    uint64_t stream_rate; /* Throughput of a single stream, or 0 if never measured. */
+    unsigned parts;       /* Parts completed during the trial. */
+    unsigned doubts;      /* Samples in this trial that showed no gain. */
+    uint64_t next_ms;     /* Earliest time for trying more connections. */
+    unsigned pauses; /* Consecutive pauses between trials. Each is twice as long as the last. */
+};
+
+/* A throughput sample, covering the time since the previous one. */
+struct dc_width_look {
+    uint64_t now_ms, rate;
+    unsigned parts; /* Parts completed. */
+    /* The bottleneck is the disk, the CPU or a rate limit, not the network. */
+    bool is_held_back;
+};
+
+/*
+ * Returns the connection limit, given the number that the user requested (0 for the default).
+ */
+unsigned dc_width_most(unsigned asked);
+/* Updates w->connections from a sample. `most` is the current limit, at least 1. */
+void dc_width_judge(struct dc_width *w, const struct dc_width_look *look, unsigned most);
+/*
+ * Halves the connection count after a rejected request, which may mean "too many connections".
+ */
+void dc_width_shrink(struct dc_width *w, uint64_t now_ms);

@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * net/http_internal.h - internals of the HTTP client. Each file calls only those listed above
+ * it:
+ *
+ *   http_limits.c      address policy and rate limit
+ *   http_trust.c       trusted CAs
+ *   http_proxy.c       proxies
+ *   http_setup.c       curl options
+ *   http_transfer.c    request life cycle and redirects
+ *   curl_loop.c        sockets and timers
+ *   http.c             public functions
+ */
+#pragma once
+#include <curl/curl.h>
+#include <openssl/types.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "decant/err.h"
+#include "net/address_policy.h"
+#include "net/http.h"
+#include "net/http_head.h"
+#include "net/proxy.h"
+#include "net/service_name.h"
+#include "net/url.h"
+
+/*
+ * A token bucket that limits the combined rate of several receivers. Data that has already
+ * arrived may overdraw it. The caller supplies the current time.
+ */
+
+struct dc_rate {
+    uint64_t per_s; /* Bytes per second, or 0 for no limit. */
+    int64_t tokens; /* Bytes available. Negative when overdrawn. */
+    uint64_t at_ns; /* Time of the last refill. */
+};
+
+/* Starts with an empty bucket, so that short transfers are held to the limit too. */
+void dc_rate_init(struct dc_rate *r, uint64_t per_s, uint64_t now_ns);
+/* Returns the nanoseconds until tokens are available, or 0 if they already are. */
+uint64_t dc_rate_wait_ns(struct dc_rate *r, uint64_t now_ns);
+/* Charges received bytes to the bucket, up to UINT32_MAX per call. */
+void dc_rate_spend(struct dc_rate *r, uint64_t bytes);
+
+/*
+ * A curl multi handle driven by a dc_loop.
+ *
+ * curl must not be re-entered, so calls into it are bracketed by http_enter() and http_leave().
+ * Adding and removing handles is deferred to the outermost http_leave(), which lets callbacks
+ * start, cancel or free anything.
+ */
+
+struct dc_http {
+    struct dc_loop *loop;
+    CURLM *multi; /* NULL after a fatal error, until the next request recreates it. */
+    struct dc_loop_timer timer; /* The timeout that curl requested. */
+    struct dc_loop_timer defer; /* Resumes requests in the next loop iteration. */
+    struct dc_http_req *first, *last;
+    struct http_socket *sockets;    /* The sockets that the loop watches. */
+    struct dc_addresses *addresses; /* The address policy, or NULL to allow all. */
+    /* From the source's spec, or read from the environment on first use. */
+    struct dc_proxies proxies;
+    bool proxies_read;
+    /* Namespace in which a host without dots is first tried as a Service. */
+    char service_namespace[DC_LABEL_LENGTH + 1];
+    char no_service[DC_SERVICE_NAME_SIZE]; /* The last Service name that failed to resolve. */
+    char *proxy_ca;                        /* An additional trusted CA in PEM, or NULL. */
+    struct http_trust {
+        enum { TRUST_OF_CURL, TRUST_UNCHOSEN, TRUST_SHARED } state;
+        char *pem;         /* The first request's CAs, or NULL for the system CAs. */
+        X509_STORE *store; /* Created on first use. */
+    } trust;
+    /*
+     * A ring buffer of origins that passed the address check and may be requested through a
+     * proxy.
+     */
+    struct http_looked {
+        char host[DC_URL_NAME];
+        uint64_t until_ns;
+    } looked[4];
+    /* The next ring buffer slot to replace, and the limit set by dc_http_keep_connections(). */
+    unsigned next_looked, kept_connections;
+    struct http_mirror {
+        char *from;       /* The original URL, or NULL if no redirect is cached. */
+        struct dc_url to; /* The URL of the last successful response. */
+        bool foreign;     /* The redirect left the origin, so no credentials are sent. */
+    } mirror;
+    /* Set by dc_http_set_redirect_header(), otherwise NULL. */
+    char *redirect_origin, *redirect_header;
+    struct dc_rate rate;      /* Rate limit shared by all response bodies. */
+    struct dc_loop_timer due; /* Fires when the rate limit allows more data. */
+    unsigned busy;            /* Nesting depth of http_enter(). */
+    bool broken;              /* Watching a socket failed, so the multi handle is unusable. */
+    bool dying;               /* The outermost http_leave() will free the pool. */
+    bool used;                /* A request has been started, so connections may be open. */
+    bool global;              /* curl_global_init() has succeeded */
+    const void *closed_tls;   /* The SSL object that most recently received close_notify. */
+    uint64_t received;        /* Total body bytes delivered. */
+    bool http2;     /* A server rejected HTTP/1.1, so offer HTTP/2 for large bodies too. */
+    void *attached; /* Set by dc_http_attach(). */
+    void (*free_attached)(void *what);
+};
+
+/* Creates the multi handle if there is none. */
+int http_multi(struct dc_http *http, struct dc_err *err);
+void http_enter(struct dc_http *http);
+void http_leave(struct dc_http *http);
+
+/* --- http_transfer.c --- */
+
+/* Adds new requests to the multi handle, and frees finished or cancelled ones. */
+void http_sweep(struct dc_http *http);
+/* Fails all active requests with *err. */
+void http_fail_all(struct dc_http *http, const struct dc_err *err);
+/* Handles a transfer that curl reports as finished. */
+void http_transfer_ended(CURL *easy, CURLcode rc);
+/* Unpauses the requests that are ready to receive again. */
+void http_resume_all(struct dc_http *http);
+/* Gives each HTTP/2 stream its own connection. */
+void http_separate_streams(struct dc_http *http);
+
+/* --- One request --- */
+
+/* Flow control state of a response body. */
+enum http_flow {
+    HTTP_FLOWS,
+    HTTP_FULL,    /* Paused because the receiver is full. */
+    HTTP_HELD,    /* Paused by the rate limit. */
+    HTTP_RESUMES, /* To be unpaused in the next loop iteration. */
+};
+
+struct dc_http_req {
+    struct dc_http *http;
+    struct dc_http_req *next, *prev;
+    CURL *easy;
+    struct dc_http_events ev;
+    struct dc_url url; /* The current URL, updated by redirects. */
+    /* All headers, and the subset that may be sent to other origins. */
+    struct curl_slist *all, *plain;
+    struct curl_slist *of_hop; /* The non-secret headers plus http->redirect_header, or NULL. */
+    struct curl_slist *way;    /* The CURLOPT_CONNECT_TO list, or NULL. */
+    struct http_head head;
+    /* The SSL object if the body ends when the connection closes, otherwise NULL. */
+    const void *tls;
+    char detail[CURL_ERROR_SIZE];
+
+    enum http_flow flow;
+    bool added;        /* The request is in the multi handle. */
+    bool dead;         /* Cancelled or finished, and waiting to be freed. */
+    bool stopped;      /* The receiver ended the request early, which counts as success. */
+    bool grace;        /* The next chunk may bypass the rate limit. */
+    bool follows;      /* Follow redirects. Only set for GET and HEAD. */
+    bool only_head;    /* The method is HEAD. */
+    bool large;        /* The body is large, so prefer HTTP/1.1. */
+    bool http2;        /* Offer HTTP/2 even for a large body. */
+    bool own_trust;    /* The request has its own CAs, or skips verification. */
+    bool shares_trust; /* The request uses the shared CA store, http->trust. */
+    bool proxied;      /* The proxy settings apply to this request. */
+    const struct dc_proxy *proxy; /* The proxy for the current URL, or NULL. */
+    bool to_service; /* The host has no dots and is being tried as a Kubernetes Service. */
+    bool looking;    /* Only resolve the host to check its addresses, without connecting. */
+    long connect_timeout_ms;
+    char *first;   /* The original URL if `keep_mirror` is set, otherwise NULL. */
+    bool mirrored; /* The request started at a cached redirect target. */
+    bool foreign;  /* A redirect left the origin that the credentials belong to. */
+    unsigned redirects, max_redirects;
+
+    /* An address of the current host that the policy denied (or ""), and the matching rule. */
+    char refused[DC_ADDRESS_TEXT];
+    const char *refused_by;
+    bool tried;       /* A connection to an allowed address was attempted. */
+    uint64_t dropped; /* Bytes discarded from a redirect's body. */
+
+    struct dc_loop_timer stall;
+    /* Bytes sent and received in total, and as of the last stall check. */
+    uint64_t received, received_before;
+    uint32_t stall_timeout_s;
+    unsigned slow_looks; /* Consecutive stall checks with too little progress. */
+};
+
+/* Set all curl options of a request whose url is parsed. */
+int http_setup(struct dc_http_req *req, const struct dc_http_spec *spec, struct dc_err *err);
+/* Drops the credentials and custom headers before a redirect to another origin. */
+void http_forget_secrets(struct dc_http_req *req);
+/*
+ * The first function installs the address policy check. After a failure, the second sets *err
+ * and returns true if the policy was the cause.
+ */
+CURLcode http_limits_setup(struct dc_http_req *req);
+bool http_limits_refused(struct dc_http_req *req, struct dc_err *err);
+/*
+ * Returns whether the rate limit requires pausing the request. If so, a timer resumes it later.
+ */
+bool http_limits_holds(struct dc_http_req *req);
+/*
+ * Lets each throttled request receive one chunk, so that none starves. Returns false if no
+ * tokens are available yet.
+ */
+bool http_release_held(struct dc_http *http);
+/* Point curl at req->url. */
+int http_setup_url(struct dc_http_req *req, struct dc_err *err);
+/*
+ * Returns whether the request failed because its host does not resolve as a Service.
+ * http_setup_url() then uses the plain host name.
+ */
+bool http_misses_service(struct dc_http_req *req, CURLcode rc, bool connected);
+
+/* --- http_transfer.c --- */
+
+/* Installs curl's header, write and read callbacks. */
+void http_receive(struct dc_http_req *req);
+/* Calls done(), at most once, and marks the request to be freed. */
+void http_end_request(struct dc_http_req *req, const struct dc_err *err);
+void http_free_request(struct dc_http_req *req);
+
+/* Caches the redirect target once a successful response's headers have arrived. */
+void http_mirror_keep(struct dc_http_req *req);
+/* Sends the request to the cached redirect target for its URL, if there is one. */
+int http_mirror_take(struct dc_http_req *req, struct dc_err *err);
+
+/* --- http_trust.c --- */
+
+/*
+ * Returns whether libcurl uses OpenSSL. The shared CA store and truncation detection require
+ * it.
+ */
+bool http_has_openssl(void);
+/* Adds the certificates in pem to store. Returns false if pem is NULL or contains none. */
+bool http_trust_add(X509_STORE *store, const char *pem);
+/* Lets the pool's requests share a CA store. Call this after configuring the proxies. */
+void http_trust_allow(struct dc_http *http);
+/*
+ * Returns whether a request can use the shared store, because it trusts the same CAs as the
+ * first request.
+ */
+bool http_trust_is_shared(struct dc_http *http, const struct dc_http_spec *spec);
+/* Creates the shared CA store if needed. Returns false if it is unavailable. */
+bool http_trust_open(struct dc_http *http);
+void http_trust_done(struct dc_http *http);
+
+/* --- http_proxy.c --- */
+
+/* Choose the proxy for req->url. */
+int http_proxy_setup(struct dc_http_req *req, struct dc_err *err);
+/*
+ * After the host has been resolved, either refuses the request or prepares to restart it
+ * through the proxy.
+ */
+int http_proxy_looked(struct dc_http_req *req, struct dc_err *err);
+/* Whether the response is the proxy's 407 to an http URL, and not a response of the server. */
+bool http_proxy_denies_access(const struct dc_http_req *req);
+/* Sets *err if the proxy caused the request to fail. */
+void http_proxy_failed(struct dc_http_req *req, CURLcode rc, struct dc_err *err);
+
+/*
+ * The next functions detect truncated TLS responses.
+ *
+ * A body without Content-Length or chunking ends when the connection closes. The server must
+ * signal this with a close_notify alert, which cannot be forged (RFC 8446 section 6.1). Without
+ * the alert the body is incomplete (RFC 9112 section 9.8), but libcurl does not report the
+ * difference.
+ */
+
+/* Makes the request's new connections record close_notify alerts in req->http. */
+CURLcode http_watch_tls_end(struct dc_http_req *req);
+/*
+ * Records which TLS connection carries the response. Call this from a curl callback, once the
+ * headers are complete.
+ */
+void http_note_tls(struct dc_http_req *req);
+/* Returns whether a transfer that curl considers successful was in fact truncated. */
+bool http_is_cut(const struct dc_http_req *req);
+
+/* --- Error messages for failed transfers --- */
+
+/*
+ * Sets *err for a transfer from `name` ("host/path") that failed with rc. `detail` is curl's
+ * message and may be empty. `connected` distinguishes a slow server from an unreachable one.
+ */
+void http_err_set(struct dc_err *err, CURLcode rc, const char *name, const char *detail,
+                  bool connected);
+/* Returns whether a transfer failed because the server rejected all offered ALPN protocols. */
+bool http_err_protocol(CURLcode rc, const char *detail);

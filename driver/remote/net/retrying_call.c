@@ -1,0 +1,442 @@
+// SPDX-License-Identifier: Apache-2.0
+/* net/retrying_call.c - HTTP requests with automatic retries and resumable range reads. */
+#include "net/retrying_call.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/err.h"
+#include "base/num.h"
+#include "base/time/clock.h"
+
+/*
+ * Response size limit. The largest responses are manifests and lists of 1000 parts, which take
+ * twenty times as much memory once parsed.
+ */
+#define TEXT_MAX DC_MIB
+enum {
+    STALL_S = 120, /* A store may take a long time to process an upload. */
+    LOOK_S = 2,
+    WORTH_REPORTING_MS = 1000,
+    LAST_CALL_MS = 3000,
+    STATUS_PART = 206,
+    STATUS_BEHIND_THE_END = 416,
+};
+
+static void send_request(struct dc_call *c);
+
+/* --- Retries --- */
+
+uint64_t dc_retry_wait_ms(const struct dc_backoff *b, unsigned failures, uint32_t retry_after_s)
+{
+    const uint64_t ms = dc_backoff_random_ms(b, failures);
+
+    return DC_MAX(ms, DC_MIN(retry_after_s, DC_RETRY_AFTER_MAX_S) * UINT64_C(1000));
+}
+
+void dc_retry_describe(const char *who, uint64_t wait_ms, const struct dc_err *why, char *ret,
+                       size_t size)
+{
+    char at[DC_RFC3339_SIZE];
+
+    if (wait_ms < WORTH_REPORTING_MS)
+        return;
+    dc_clock_rfc3339(dc_clock_wall_ms() + (int64_t)wait_ms, false, at);
+    (void)snprintf(ret, size, "%s is asked again at %s: %.180s", who, at, why->msg);
+}
+
+static uint64_t pause_ms(const struct dc_call *c, unsigned tries)
+{
+    static const struct dc_backoff usual = {.base_ms = 250, .cap_ms = 10000};
+    const struct dc_backoff *own = &c->server->backoff;
+
+    return dc_retry_wait_ms(own->base_ms > 0 ? own : &usual, tries, c->retry_after_s);
+}
+
+static void finish_call(struct dc_call *c, const struct dc_err *err)
+{
+    c->err = *err;
+    c->over = true;
+    c->server->waits[0] = '\0';
+}
+
+/* Call this last in a loop callback, because done() may free the call. */
+static void report_if_over(struct dc_call *c)
+{
+    if (c->over && c->done)
+        c->done(c);
+}
+
+static void try_again(struct dc_loop_timer *t)
+{
+    struct dc_call *c = dc_container_of(t, struct dc_call, again);
+
+    if (c->server->who) /* The retry time in the status text has been reached. */
+        c->server->waits[0] = '\0';
+    send_request(c);
+    report_if_over(c);
+}
+
+static bool may_pass(const struct dc_call *c, const struct dc_err *err)
+{
+    return (err->kind == DC_REMOTE || err->kind == DC_TIMEOUT) && err->sys != DC_HTTP_LASTING &&
+           c->retry_after_s <= DC_RETRY_AFTER_MAX_S;
+}
+
+static void begin_wait(struct dc_call *c, unsigned tries, const struct dc_err *why)
+{
+    struct dc_call_server *s = c->server;
+    const uint64_t ms = pause_ms(c, tries);
+
+    if (s->who)
+        dc_retry_describe(s->who, ms, why, s->waits, sizeof s->waits);
+    else if (ms >= WORTH_REPORTING_MS)
+        (void)snprintf(s->waits, sizeof s->waits, "%.199s", why->msg);
+    dc_loop_timer_arm(s->loop, &c->again, ms);
+}
+
+static void fail_or_retry(struct dc_call *c, const struct dc_err *err)
+{
+    if (!may_pass(c, err) || c->once || c->tries >= c->server->max_tries)
+        finish_call(c, err);
+    else
+        begin_wait(c, c->tries++, err);
+}
+
+/* --- Range reads. An error stored in c->err ends the call. --- */
+
+static void ask_for_range(struct dc_call *c, struct dc_http_spec *spec)
+{
+    const struct dc_call_range *r = c->read;
+    char last[24] = "";
+
+    if (r->end != UINT64_MAX)
+        (void)snprintf(last, sizeof last, "%" PRIu64, r->end - 1);
+    (void)snprintf(c->range_header, sizeof c->range_header, "Range: bytes=%" PRIu64 "-%s",
+                   r->at, last);
+    c->range_headers[0] = c->range_header;
+    spec->plain_headers = c->range_headers;
+}
+
+static int begin_range(struct dc_call *c, const struct dc_http_head *head)
+{
+    struct dc_call_range *r = c->read;
+    const bool is_part = head->status == STATUS_PART;
+
+    if (r->etag[0] && c->etag[0] && strcmp(r->etag, c->etag) != 0)
+        return dc_fail(
+            &c->err, DC_CHANGED, 0,
+            "the file was replaced while it was read: its ETag was %.100s and is %.100s",
+            r->etag, c->etag);
+    if (is_part && (!head->has_range || head->range_first != r->at))
+        return dc_fail(&c->err, DC_UNSUPPORTED, 0,
+                       "the server answers with another range than was asked for; expected the "
+                       "one from byte %" PRIu64,
+                       r->at);
+    if (c->etag[0])
+        memcpy(r->etag, c->etag, sizeof r->etag);
+    r->total = is_part ? head->range_total : (uint64_t)DC_MAX(head->content_length, 0);
+    c->skip = is_part ? 0 : r->at;
+    return 0;
+}
+
+/*
+ * Delivers body data to the range. Returns false to stop the transfer, on an error or excess
+ * data. A body that ends exactly with the range finishes normally, so its connection can be
+ * reused.
+ */
+static bool take_range(struct dc_call *c, const char *data, size_t len)
+{
+    struct dc_call_range *r = c->read;
+    const size_t skip = (size_t)DC_MIN(c->skip, (uint64_t)len);
+    const size_t n = (size_t)DC_MIN((uint64_t)(len - skip), r->end - r->at);
+
+    c->skip -= skip;
+    if (n > 0 && r->take(r, data + skip, n, &c->err) != 0)
+        return false;
+    r->at += n;
+    return skip + n == len;
+}
+
+/* Returns whether the range is complete, even if the connection failed afterwards. */
+static bool is_range_over(const struct dc_call *c)
+{
+    return c->read->at == c->read->end || c->status == STATUS_BEHIND_THE_END;
+}
+
+/*
+ * Detects a successful response that has less data than was requested, which RFC 9110, section
+ * 15.3.7 allows.
+ */
+static int check_range_end(const struct dc_call_range *r, struct dc_err *err)
+{
+    if (r->at >= r->total)
+        return 0;
+    return dc_fail(err, DC_REMOTE, 0,
+                   "the server's answer ends at byte %" PRIu64 " of %" PRIu64, r->at, r->total);
+}
+
+/* --- A single attempt --- */
+
+static void copy_field(char *to, size_t cap, const char *value)
+{
+    (void)snprintf(to, cap, "%s", value ? value : "");
+}
+
+static bool on_head(void *arg, const struct dc_http_head *head)
+{
+    struct dc_call *c = arg;
+
+    c->status = head->status;
+    c->retry_after_s = head->retry_after_s;
+    copy_field(c->etag, sizeof c->etag, head->etag);
+    copy_field(c->region, sizeof c->region, head->bucket_region);
+    copy_field(c->authenticate, sizeof c->authenticate, head->authenticate);
+    copy_field(c->range, sizeof c->range, head->range);
+    copy_field(c->sha256, sizeof c->sha256, head->sha256);
+    copy_field(c->version, sizeof c->version, head->version);
+    c->date_s = head->date_s;
+    copy_field(c->modified, sizeof c->modified, head->last_modified);
+    copy_field(c->image_digest, sizeof c->image_digest, head->image_digest);
+    copy_field(c->content_type, sizeof c->content_type, head->content_type);
+    c->length = head->content_length;
+    c->chunk_min = head->chunk_min;
+    c->chunk_max = head->chunk_max;
+    free(c->location);
+    c->location = head->location ? strdup(head->location) : NULL;
+    free(c->foreign_url);
+    c->foreign_url = head->foreign ? strdup(head->url) : NULL;
+    if ((head->location && !c->location) || (head->foreign && !c->foreign_url)) {
+        /* Do not let this challenge be mistaken for one from the original origin. */
+        c->authenticate[0] = '\0';
+        (void)dc_fail(&c->err, DC_NO_MEMORY, 0, "URL of a response");
+        return false;
+    }
+    return !c->read || c->status >= 300 || begin_range(c, head) == 0;
+}
+
+static enum dc_http_take on_body(void *arg, const void *data, size_t len)
+{
+    struct dc_call *c = arg;
+    bool wants_more =
+        c->read && c->status < 300 ? take_range(c, data, len) : dc_buf_add(&c->text, data, len);
+
+    c->came += len;
+    return wants_more ? DC_HTTP_TAKEN : DC_HTTP_STOP;
+}
+
+static ssize_t on_send(void *arg, void *to, size_t cap)
+{
+    struct dc_call *c = arg;
+    size_t len = DC_MIN(cap, c->len - c->sent);
+
+    if (len == 0)
+        return 0;
+    if (!c->stream)
+        memcpy(to, (const char *)c->body + c->sent, len);
+    else if (c->stream->read(c->stream, c->sent, to, len, &len, &c->err) != 0)
+        return -1;
+    c->sent += len;
+    return (ssize_t)len;
+}
+
+/* Finishes or retries the call after an attempt. `why` is the transport error, if any. */
+static void judge_answer(struct dc_call *c, struct dc_err *why)
+{
+    if (c->err.kind != DC_OK || (c->read && is_range_over(c))) {
+        finish_call(c, &c->err);
+        return;
+    }
+    if (c->status == 0 && c->server->unanswered && c->server->unanswered(c, why)) {
+        send_request(c);
+        return;
+    }
+    /*
+     * A server may reject a request and disconnect without reading the body. Report its
+     * response, not the connection error.
+     */
+    if (c->status >= 300) {
+        dc_err_clear(why);
+        if (c->server->refused(c, why)) {
+            send_request(c);
+            return;
+        }
+        (void)dc_err_set_http_status(why, c->status);
+    }
+    if (why->kind == DC_OK && c->text.failed)
+        (void)dc_fail(why, DC_UNSUPPORTED, 0, "the server's answer is longer than %zu MiB",
+                      c->text.max >> 20);
+    if (why->kind == DC_OK && c->read)
+        (void)check_range_end(c->read, why);
+    if (why->kind == DC_OK && c->server->check)
+        (void)c->server->check(c, why);
+    if (why->kind == DC_OK)
+        finish_call(c, why);
+    else
+        fail_or_retry(c, why);
+}
+
+static void on_done(void *arg, int status, const struct dc_err *err)
+{
+    struct dc_call *c = arg;
+    struct dc_err why = *err;
+
+    dc_loop_timer_disarm(c->server->loop, &c->look);
+    if (c->slow_looks > 0)
+        c->server->waits[0] = '\0';
+    c->req = NULL;
+    c->status = status;
+    judge_answer(c, &why);
+    report_if_over(c);
+}
+
+/*
+ * Times out a response that trickles in, which the stall timeout would miss. Callers that allow
+ * no retries are probing a source and cannot report a wait, so they give up sooner.
+ */
+static void check_pace(struct dc_loop_timer *t)
+{
+    enum { SLOW_BYTES = 1024, TRICKLES = 15, TRICKLES_OF_ONE_TRY = 3 };
+    struct dc_call *c = dc_container_of(t, struct dc_call, look);
+    struct dc_call_server *s = c->server;
+    const bool slow = c->came < (uint64_t)SLOW_BYTES * LOOK_S && dc_http_wait_ms(s->http) == 0;
+    struct dc_err err = {0};
+
+    c->slow_looks = slow ? c->slow_looks + 1 : 0;
+    c->trickles = slow ? c->trickles + (c->came > 0) : 0;
+    c->came = 0;
+    s->waits[0] = '\0';
+    if (slow)
+        (void)snprintf(s->waits, sizeof s->waits, "%s %s", s->who,
+                       c->trickles > 0 ? "sends less than 1 KiB a second"
+                                       : "has sent nothing for 2 s");
+    if (c->trickles < (s->max_tries > 0 ? TRICKLES : TRICKLES_OF_ONE_TRY)) {
+        dc_loop_timer_arm(s->loop, t, LOOK_S * 1000);
+        return;
+    }
+    (void)dc_fail(&err, DC_TIMEOUT, 0,
+                  "%s has sent less than 1 KiB a second for %u s; check it and the way to it",
+                  s->who, c->slow_looks * LOOK_S);
+    dc_http_cancel(c->req);
+    on_done(c, 0, &err);
+}
+
+static void send_request(struct dc_call *c)
+{
+    const struct dc_call_server *s = c->server;
+    const struct dc_http_events ev = {
+        .head = on_head, .body = on_body, .send = on_send, .done = on_done, .arg = c};
+    struct dc_http_spec spec = {.method = c->method,
+                                .send_bytes = c->len,
+                                .ca_pem = s->ca_pem,
+                                .insecure = s->insecure,
+                                .stall_timeout_s = STALL_S,
+                                .use_proxy_env = true,
+                                .large_body = c->len > 0 || c->read};
+    struct dc_err err = {0};
+
+    c->sent = c->came = 0;
+    c->slow_looks = c->trickles = 0;
+    c->status = 0;
+    c->retry_after_s = 0;
+    dc_buf_reset(&c->text);
+    if (c->read)
+        ask_for_range(c, &spec);
+    if (s->address(c, &spec, &err) != 0 ||
+        dc_http_start(s->http, &spec, &ev, &c->req, &err) != 0)
+        finish_call(c, &err);
+    else if (s->who && c->len == 0)
+        dc_loop_timer_arm(s->loop, &c->look, LOOK_S * 1000);
+}
+
+/* --- Public functions --- */
+
+void dc_call_start(struct dc_call *c)
+{
+    c->text.max = DC_MAX(c->text.max, (size_t)TEXT_MAX);
+    c->again.fire = try_again;
+    c->look.fire = check_pace;
+    c->over = false;
+    c->tries = 0;
+    dc_err_clear(&c->err);
+    send_request(c);
+}
+
+const char *dc_call_text(const struct dc_call *c)
+{
+    return c->text.data ? c->text.data : "";
+}
+
+int dc_call_server_step(struct dc_call_server *s, struct dc_err *err)
+{
+    if (dc_loop_step(s->loop, -1, err) != 0)
+        return -1;
+    return s->stopped(s->arg) ? dc_fail(err, DC_CANCELLED, 0, "interrupted") : 0;
+}
+
+static void end_pause(struct dc_loop_timer *t)
+{
+    dc_container_of(t, struct dc_call, again)->over = true;
+}
+
+bool dc_call_may_pass(const struct dc_call *c)
+{
+    return may_pass(c, &c->err);
+}
+
+int dc_call_pause(struct dc_call *c, unsigned tries, struct dc_err *err)
+{
+    struct dc_call_server *s = c->server;
+
+    c->over = false;
+    c->again.fire = end_pause;
+    begin_wait(c, tries, &c->err);
+    /* Call stopped() before waiting, so that it can pick up the new status text. */
+    if (s->stopped(s->arg))
+        return dc_fail(err, DC_CANCELLED, 0, "interrupted");
+    while (!c->over) {
+        if (dc_call_server_step(s, err) != 0)
+            return -1;
+    }
+    s->waits[0] = '\0';
+    return 0;
+}
+
+void dc_call_run_last(struct dc_call *c)
+{
+    struct dc_err ignored = {0};
+
+    c->once = true;
+    dc_call_start(c);
+    c->again.fire = end_pause;
+    dc_loop_timer_arm(c->server->loop, &c->again, LAST_CALL_MS);
+    while (!c->over && dc_loop_step(c->server->loop, -1, &ignored) == 0)
+        continue;
+}
+
+int dc_call_run(struct dc_call *c, struct dc_err *err)
+{
+    dc_call_start(c);
+    while (!c->over) {
+        if (dc_call_server_step(c->server, err) != 0)
+            return -1;
+    }
+    *err = c->err;
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+void dc_call_end(struct dc_call *c)
+{
+    if (c->req)
+        dc_http_cancel(c->req);
+    if (c->server) {
+        dc_loop_timer_disarm(c->server->loop, &c->again);
+        dc_loop_timer_disarm(c->server->loop, &c->look);
+    }
+    dc_buf_free(&c->text);
+    free(c->location);
+    free(c->foreign_url);
+    *c = (struct dc_call){0};
+}

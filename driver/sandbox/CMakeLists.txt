@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: Apache-2.0
+decant_room(sandbox
+    SOURCES ca_bundle.c chroot.c drop_privileges.c job.c messages.c network.c process.c
+        push_source_proxy.c requests.c sandbox.c seccomp_filter.c spare_process.c supervisor.c
+        task.c tree_reader_proxy.c
+    LINK decant_export decant_fill)
+
+# For programs only: it replaces two functions of the C library.
+add_library(sandboxed_child OBJECT child.c child_broker.c child_task.c child_tree.c)
+target_link_libraries(sandboxed_child PRIVATE decant_sandbox)

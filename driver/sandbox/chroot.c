@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sandbox/chroot.c - restricts the child to its target directory with chroot(2).
+ *
+ * Landlock is not enough for a child that creates files, because it does not cover changes to
+ * owners, modes, times or extended attributes.
+ */
+#include "sandbox/drop_privileges.h"
+
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <linux/mount.h>
+#include <sched.h>
+#include <sys/statvfs.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "decant/cleanup.h"
+
+uint64_t confine_get_capabilities(void)
+{
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {0};
+
+    (void)syscall(SYS_capget, &header, sets);
+    return (uint64_t)sets[1].effective << 32 | sets[0].effective;
+}
+
+/*
+ * Calls chroot(2), from a new user namespace if the user has no capabilities. That namespace
+ * maps no IDs: file access works as before, but owners cannot be changed and all appear as
+ * "nobody".
+ */
+static bool change_root(bool needs_owners)
+{
+    if (chroot(".") == 0)
+        return true;
+    return !needs_owners && geteuid() != 0 && confine_get_capabilities() == 0 &&
+           unshare(CLONE_NEWUSER) == 0 && chroot(".") == 0;
+}
+
+/*
+ * Changes into a private nodev copy of the mount, which needs Linux 5.12. Returns true if
+ * device nodes cannot be opened.
+ */
+static bool forbid_devices(bool only_reads)
+{
+    struct mount_attr attr = {.attr_set =
+                                  MOUNT_ATTR_NODEV | (only_reads ? MOUNT_ATTR_RDONLY : 0),
+                              .propagation = MS_PRIVATE};
+    dc_autoclose int copy =
+        (int)syscall(SYS_open_tree, (long)AT_FDCWD, ".",
+                     (long)(OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE));
+    struct statvfs fs;
+
+    if (copy < 0 ||
+        syscall(SYS_mount_setattr, (long)copy, "", (long)(AT_EMPTY_PATH | AT_RECURSIVE), &attr,
+                sizeof attr) != 0 ||
+        fchdir(copy) != 0)
+        return statvfs(".", &fs) == 0 && (fs.f_flag & ST_NODEV);
+    (void)dc_steal_fd(&copy); /* Keep it open: closing it would detach the submounts. */
+    return true;
+}
+
+bool confine_root_directory(const struct confine_job *job)
+{
+    if (job->kind == CONFINE_CHECK)
+        return chdir("/") == 0 && change_root(false);
+
+    const bool only_reads = confine_job_reads_files(job);
+    /* A source volume may already contain device nodes, which root could open. */
+    const bool has_devices =
+        only_reads ? geteuid() == 0
+                   : job->spec.device_nodes && (confine_get_capabilities() & 1u << CAP_MKNOD);
+    const bool opens_devices = !forbid_devices(only_reads);
+    return change_root(only_reads || job->spec.owner) && !(has_devices && opens_devices);
+}

@@ -1,0 +1,260 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * sandbox/drop_privileges.c - applies resource limits, chroot, a user change, capability
+ * dropping, Landlock and seccomp, as far as the host allows.
+ */
+#include "sandbox/drop_privileges.h"
+
+#include <fcntl.h>
+#include <grp.h>
+#include <linux/capability.h>
+#include <linux/landlock.h>
+#include <malloc.h>
+#include <pthread.h>
+#include <signal.h>
+#include <sys/fsuid.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+
+#include "base/num.h"
+#include "sandbox/messages.h"
+#include "sandbox/sandbox.h"
+
+/* --- Limits --- */
+
+#define BUFFERS_USUAL (200 * DC_MIB) /* 64 MiB, plus 136 MiB for xz -9. See decant/fill.h. */
+#define BUFFERS_MOST  (1024 * DC_GIB)
+/* Address space for stacks and heaps, mostly untouched. */
+#define SPACE_BESIDE (640 * DC_MIB)
+/* Extra address space per fill that shares the download. */
+#define SPACE_FOLLOWER  (16 * DC_MIB)
+#define SPACE_SANITIZER (4 * DC_GIB)
+#define STACK_BYTES     (2 * DC_MIB)
+
+enum {
+    DESCRIPTORS = 512, /* Enough for 32 connections or 64 fills. */
+    HEAPS = 2,         /* glibc reserves 64 MiB of address space per malloc arena. */
+    NOBODY = 65534,
+};
+
+/* Returns the process's virtual memory size in bytes, or 0 if unknown. See proc(5). */
+static uint64_t read_address_space(void)
+{
+    dc_autoclose int fd = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+    char text[32] = "";
+
+    if (fd < 0 || read(fd, text, sizeof text - 1) <= 0)
+        return 0;
+    return strtoull(text, NULL, 10) * (uint64_t)getpagesize();
+}
+
+static bool lower_limit(int resource, uint64_t most)
+{
+    struct rlimit limit;
+
+    if (getrlimit(resource, &limit) != 0)
+        return false;
+    limit.rlim_cur = limit.rlim_max = DC_MIN(limit.rlim_cur, most);
+    return setrlimit(resource, &limit) == 0;
+}
+
+/*
+ * Fixes the stack size and arena count. Otherwise, address space use depends on `ulimit -s` and
+ * the number of CPUs.
+ */
+static void bound_reservations(void)
+{
+    pthread_attr_t attr;
+
+    (void)mallopt(M_ARENA_MAX, HEAPS);
+    (void)pthread_attr_init(&attr);
+    (void)pthread_attr_setstacksize(&attr, STACK_BYTES);
+    (void)pthread_setattr_default_np(&attr);
+    (void)pthread_attr_destroy(&attr);
+}
+
+/*
+ * Makes the OOM killer choose this process before its parent. Raising the score needs no
+ * privileges. See proc(5).
+ */
+static void offer_to_oom_killer(void)
+{
+    static const char first[] = "1000";
+    dc_autoclose int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+
+    if (fd >= 0)
+        (void)!write(fd, first, strlen(first));
+}
+
+/* Limits memory with RLIMIT_AS, because RLIMIT_DATA does not count shared mappings. */
+static bool set_limits(const struct confine_job *job)
+{
+    const struct dc_fill_spec *spec = &job->spec;
+    const uint64_t used = read_address_space();
+    /* Only a sanitizer's shadow memory is this large. */
+    const bool sanitized = used > 1024 * DC_GIB;
+    const uint64_t buffers = DC_MIN(DC_MAX(spec->memory_bytes, BUFFERS_USUAL), BUFFERS_MOST);
+    const uint64_t more = 2 * buffers + SPACE_BESIDE + (sanitized ? SPACE_SANITIZER : 0) +
+                          (job->shares ? SPACE_FOLLOWER * CONFINE_JOBS_MOST : 0);
+
+    bound_reservations();
+    offer_to_oom_killer();
+    return lower_limit(RLIMIT_CORE, 0) && lower_limit(RLIMIT_NOFILE, DESCRIPTORS) && used > 0 &&
+           lower_limit(RLIMIT_AS, used + more);
+}
+
+/* --- User and capabilities --- */
+
+static bool set_capabilities(uint32_t kept)
+{
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {
+        {.effective = kept, .permitted = kept}};
+
+    return syscall(SYS_capset, &header, sets) == 0;
+}
+
+/*
+ * Switches from root to nobody. Stays root without CAP_KILL, because the parent has the same
+ * capabilities and could not kill another user's process.
+ */
+static bool leave_root(const struct confine_job *job)
+{
+    const uid_t opener = geteuid();
+
+    if (getuid() != 0 && opener != 0)
+        return true;
+    if (job->keeps_user || !(confine_get_capabilities() & 1u << CAP_KILL))
+        return false;
+    (void)prctl(PR_SET_KEEPCAPS, (long)job->keeps_file_user, 0L, 0L, 0L);
+    if (setgroups(0, NULL) != 0 || setresgid(NOBODY, NOBODY, NOBODY) != 0 ||
+        setresuid(NOBODY, NOBODY, NOBODY) != 0)
+        return false;
+    if (job->keeps_file_user && set_capabilities(1u << CAP_SETUID))
+        (void)setfsuid(opener);
+    return true;
+}
+
+/*
+ * Returns the capabilities to keep. Unpacking files needs those for changing owners, accessing
+ * other users' files, and setting set-ID bits and file capabilities.
+ */
+static uint32_t get_needed_capabilities(const struct confine_job *job)
+{
+    const uint32_t for_files =
+        1u << CAP_CHOWN | 1u << CAP_DAC_OVERRIDE | 1u << CAP_FOWNER | 1u << CAP_FSETID;
+
+    if (confine_job_reads_files(job)) /* Worker pods have only CAP_DAC_OVERRIDE. */
+        return 1u << (confine_get_capabilities() & 1u << CAP_DAC_READ_SEARCH
+                          ? CAP_DAC_READ_SEARCH
+                          : CAP_DAC_OVERRIDE);
+    if (!confine_job_has_directory(job))
+        return 0;
+    return for_files | 1u << CAP_SETFCAP | (job->spec.device_nodes ? 1u << CAP_MKNOD : 0);
+}
+
+/*
+ * Also makes the process non-dumpable, so that others with the same user ID cannot read the
+ * source's credentials.
+ */
+static bool drop_capabilities(uint32_t kept)
+{
+    const bool dropped = set_capabilities(kept);
+
+    return prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0 &&
+           prctl(PR_SET_DUMPABLE, 0L, 0L, 0L, 0L) == 0 && dropped;
+}
+
+/* --- Landlock --- */
+
+/* Grants `rights` below the working directory, except execution and device ioctls. */
+static bool allow_working_directory(int rules, uint64_t rights)
+{
+    enum { IOCTL_DEV = 1 << 15 };
+    dc_autoclose int dir = open(".", O_PATH | O_DIRECTORY | O_CLOEXEC);
+    const struct landlock_path_beneath_attr rule = {
+        .allowed_access = rights & ~(LANDLOCK_ACCESS_FS_EXECUTE | IOCTL_DEV), .parent_fd = dir};
+
+    return dir >= 0 && syscall(SYS_landlock_add_rule, (long)rules,
+                               (long)LANDLOCK_RULE_PATH_BENEATH, &rule, 0L) == 0;
+}
+
+/*
+ * Creates a ruleset that denies everything known to this Landlock ABI version. Returns -1 on
+ * error.
+ */
+static int make_rules(long version, uint64_t *ret_files)
+{
+    /* Number of file access rights in each ABI version. */
+    static const unsigned file_rights[] = {0, 13, 14, 15, 15, 16};
+    const struct {
+        uint64_t files, network, scopes;
+    } handled = {
+        .files = (1ull << file_rights[DC_MIN((size_t)version, DC_LEN(file_rights) - 1)]) - 1,
+        .network = version >= 4 ? 3 : 0, /* TCP bind and connect. */
+        .scopes = version >= 6 ? 3 : 0,  /* Abstract Unix sockets and signals. */
+    };
+
+    *ret_files = handled.files;
+    return (int)syscall(SYS_landlock_create_ruleset, &handled, sizeof handled, 0L);
+}
+
+/*
+ * Denies all access, except to the working directory if the job needs it. Falls back to lower
+ * ABI versions, because some RHEL 9 kernels reject the version that they report.
+ *
+ * Version 1 forbids linking or moving files between directories, so there a child that creates
+ * files relies on chroot alone. See Documentation/userspace-api/landlock.rst in Linux.
+ */
+static bool deny_by_landlock(const struct confine_job *job, bool has_root_directory)
+{
+    const uint64_t for_reading = LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_READ_DIR;
+    const bool makes_files = confine_job_has_directory(job);
+    long version =
+        syscall(SYS_landlock_create_ruleset, NULL, 0L, (long)LANDLOCK_CREATE_RULESET_VERSION);
+    dc_autoclose int rules = -1;
+    uint64_t handled = 0;
+
+    for (; version > 0 && rules < 0; version--) {
+        if (version == 1 && makes_files)
+            return has_root_directory;
+        rules = make_rules(version, &handled);
+    }
+    return rules >= 0 &&
+           (!confine_job_opens_files(job) ||
+            allow_working_directory(rules, makes_files ? handled : for_reading)) &&
+           syscall(SYS_landlock_restrict_self, (long)rules, 0L) == 0;
+}
+
+unsigned confine_seal(const struct confine_job *job)
+{
+    const bool opens_files = confine_job_opens_files(job);
+    /* Compute this first, because entering a user namespace grants all capabilities. */
+    const uint32_t kept = get_needed_capabilities(job) & (uint32_t)confine_get_capabilities();
+    unsigned missing = 0;
+
+    if (!set_limits(job))
+        missing |= 1u << DC_CONFINE_LIMITS;
+    if ((opens_files || job->kind == CONFINE_CHECK) && !confine_root_directory(job))
+        missing |= 1u << DC_CONFINE_DIRECTORY;
+    /*
+     * Jobs that open files keep their user: it is the default owner of new files, and the one
+     * that file servers authorise.
+     */
+    if (!opens_files && !leave_root(job))
+        missing |= 1u << DC_CONFINE_USER;
+    if (!drop_capabilities(kept))
+        missing |= 1u << DC_CONFINE_CAPABILITIES;
+    /*
+     * Die with the parent, so that no writer is left behind. Set this after changing the user,
+     * which clears it.
+     */
+    if (prctl(PR_SET_PDEATHSIG, (long)SIGKILL, 0L, 0L, 0L) != 0 || getppid() != job->parent)
+        _exit(EXIT_FAILURE);
+    if (!deny_by_landlock(job, !(missing & 1u << DC_CONFINE_DIRECTORY)))
+        missing |= 1u << DC_CONFINE_LANDLOCK;
+    if (!confine_filter_syscalls(job))
+        missing |= 1u << DC_CONFINE_SECCOMP;
+    return missing;
+}

@@ -1,0 +1,594 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * web/http_server.c - a small HTTP server for metrics and health checks, based on
+ * libmicrohttpd.
+ *
+ * One thread polls the listening socket, libmicrohttpd's epoll descriptor and two eventfds. It
+ * runs non-blocking handlers itself, and passes the others to a background thread.
+ *
+ * libmicrohttpd's timeout restarts with every byte, so a slow client could hold a connection
+ * forever. This file therefore enforces an absolute deadline.
+ */
+#include "web/http_server.h"
+
+#include <arpa/inet.h>
+#include <assert.h>
+#include <errno.h>
+#include <microhttpd.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/socket.h>
+
+#include "base/num.h"
+#include "base/system/thread.h"
+#include "base/time/clock.h"
+#include "decant/cleanup.h"
+#include "decant/err.h"
+
+/* --- A listening TCP socket for "ADDRESS:PORT" --- */
+
+#define BACKLOG 64
+
+struct address {
+    union {
+        struct sockaddr any;
+        struct sockaddr_in v4;
+        struct sockaddr_in6 v6;
+    };
+    socklen_t len;
+};
+
+static int fail_endpoint(const char *endpoint, const char *what, struct dc_err *err)
+{
+    return dc_fail(err, DC_BAD_INPUT, 0,
+                   "HTTP endpoint '%.100s': %s; expected ADDRESS:PORT with a numeric address, "
+                   "such as 127.0.0.1:9808, 0.0.0.0:9808 or [::]:9808",
+                   endpoint, what);
+}
+
+/* `host` is a numeric address without brackets. */
+static bool parse_host(const char *host, bool v6, uint16_t port, struct address *ret)
+{
+    struct address a = {0};
+
+    if (v6) {
+        a.len = sizeof a.v6;
+        a.v6.sin6_family = AF_INET6;
+        a.v6.sin6_port = htons(port);
+        if (inet_pton(AF_INET6, host, &a.v6.sin6_addr) != 1)
+            return false;
+    } else {
+        a.len = sizeof a.v4;
+        a.v4.sin_family = AF_INET;
+        a.v4.sin_port = htons(port);
+        if (inet_pton(AF_INET, host, &a.v4.sin_addr) != 1)
+            return false;
+    }
+    *ret = a;
+    return true;
+}
+
+static int parse_endpoint(const char *endpoint, struct address *ret, struct dc_err *err)
+{
+    const char *colon = strrchr(endpoint, ':');
+    char host[INET6_ADDRSTRLEN + 2] = ""; /* With room for brackets. */
+    uint64_t port;
+
+    if (!colon || !dc_parse_u64(colon + 1, &port) || port > UINT16_MAX)
+        return fail_endpoint(endpoint, "no port from 0 to 65535", err);
+    size_t len = (size_t)(colon - endpoint);
+    if (len >= sizeof host)
+        return fail_endpoint(endpoint, "no address", err);
+    memcpy(host, endpoint, len);
+    bool v6 = len > 2 && host[0] == '[' && host[len - 1] == ']';
+    if (v6)
+        host[len - 1] = '\0';
+    if (!parse_host(host + v6, v6, (uint16_t)port, ret))
+        return fail_endpoint(endpoint, "no address", err);
+    return 0;
+}
+
+static int cannot_bind(const char *endpoint, int sys, struct dc_err *err)
+{
+    switch (sys) {
+    case EADDRINUSE:
+        return dc_fail(err, DC_BUSY, sys,
+                       "listen on %s: end what listens there (ss -ltnp names it), or choose "
+                       "another port",
+                       endpoint);
+    case EADDRNOTAVAIL:
+        return dc_fail(err, DC_BAD_INPUT, sys,
+                       "listen on %s: choose an address of this machine (ip address lists "
+                       "them), or 0.0.0.0 or [::] for all",
+                       endpoint);
+    case EACCES:
+        return dc_fail(err, DC_DENIED, sys,
+                       "listen on %s: choose a port above 1023, or give this process "
+                       "CAP_NET_BIND_SERVICE",
+                       endpoint);
+    case EAFNOSUPPORT:
+        return dc_fail(err, DC_BAD_INPUT, sys,
+                       "listen on %s: this machine has no such addresses; choose one of the "
+                       "other IP version",
+                       endpoint);
+    default:
+        return dc_fail(err, DC_UNAVAILABLE, sys, "listen on %s", endpoint);
+    }
+}
+
+static int bind_to(int fd, const struct address *a, const char *endpoint, struct dc_err *err)
+{
+    const int on = 1, off = 0;
+
+    if (fd < 0)
+        return cannot_bind(endpoint, errno, err);
+    /* SO_REUSEADDR lets a restarted process bind despite connections in TIME_WAIT. */
+    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
+        (a->any.sa_family == AF_INET6 &&
+         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off) != 0) ||
+        bind(fd, &a->any, a->len) != 0 || listen(fd, BACKLOG) != 0)
+        return cannot_bind(endpoint, errno, err);
+    return 0;
+}
+
+static int port_of(int fd, int *ret, struct dc_err *err)
+{
+    struct address a = {.len = sizeof a.v6};
+
+    if (getsockname(fd, &a.any, &a.len) != 0)
+        return dc_fail(err, DC_INTERNAL, errno, "port of the HTTP endpoint");
+    *ret = ntohs(a.any.sa_family == AF_INET6 ? a.v6.sin6_port : a.v4.sin_port);
+    return 0;
+}
+
+/*
+ * Listens on "ADDRESS:PORT". The address is numeric, with IPv6 in brackets. "[::]" also accepts
+ * IPv4, even on a kernel without IPv6. Port 0 picks a free port.
+ *
+ * The caller owns `*ret_fd`, which is non-blocking and close-on-exec. Fails with DC_BAD_INPUT,
+ * DC_BUSY (port in use), DC_DENIED or DC_UNAVAILABLE.
+ */
+static int web_listen(const char *endpoint, int *ret_fd, int *ret_port, struct dc_err *err)
+{
+    struct address a;
+
+    if (parse_endpoint(endpoint, &a, err) != 0)
+        return -1;
+    dc_autoclose int fd =
+        socket(a.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0 && errno == EAFNOSUPPORT && a.any.sa_family == AF_INET6 &&
+        IN6_IS_ADDR_UNSPECIFIED(&a.v6.sin6_addr) &&
+        parse_host("0.0.0.0", false, ntohs(a.v6.sin6_port), &a))
+        fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (bind_to(fd, &a, endpoint, err) != 0 || port_of(fd, ret_port, err) != 0)
+        return -1;
+    *ret_fd = dc_steal_fd(&fd);
+    return 0;
+}
+
+/* --- Building responses --- */
+
+#define PLAIN "text/plain; charset=utf-8"
+
+struct reply {
+    unsigned status;
+    const char *type, *allow;
+    struct dc_buf body;
+};
+
+static const struct dc_web_route *find_route(const struct dc_web_route *routes,
+                                             const char *path)
+{
+    for (; routes->path; routes++)
+        if (strcmp(routes->path, path) == 0)
+            return routes;
+    return NULL;
+}
+
+static void say_paths(const struct dc_web_route *routes, struct dc_buf *body)
+{
+    dc_buf_adds(body, "There is nothing at this path. There is:\n");
+    for (; routes->path; routes++)
+        dc_buf_addf(body, "%-12s %s\n", routes->path, routes->help);
+}
+
+static void run_route(const struct dc_web_route *route, struct reply *r)
+{
+    struct dc_err err = {0};
+    int status = route->answer(route->arg, &r->body, &err);
+
+    if (status > 0 && r->body.failed)
+        status = dc_fail(&err, DC_NO_MEMORY, 0, "%s: no memory, or above %u bytes", route->path,
+                         DC_WEB_BODY_MAX);
+    if (status > 0) {
+        r->status = (unsigned)status;
+        r->type = route->type ? route->type : PLAIN;
+        return;
+    }
+    r->status = MHD_HTTP_INTERNAL_SERVER_ERROR;
+    dc_buf_reset(&r->body);
+    dc_buf_addf(&r->body, "%s\n", err.msg);
+}
+
+static void reply_to_request(const struct dc_web_route *routes, const char *path,
+                             const char *method, struct reply *r)
+{
+    const struct dc_web_route *route = find_route(routes, path);
+
+    if (!route) {
+        r->status = MHD_HTTP_NOT_FOUND;
+        say_paths(routes, &r->body);
+    } else if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0) {
+        r->status = MHD_HTTP_METHOD_NOT_ALLOWED;
+        r->allow = "GET, HEAD";
+        dc_buf_adds(&r->body, "GET and HEAD are all that this server does.\n");
+    } else {
+        run_route(route, r);
+    }
+}
+
+static bool add_headers(struct MHD_Response *response, const struct reply *r)
+{
+    return MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, r->type) ==
+               MHD_YES &&
+           MHD_add_response_header(response, MHD_HTTP_HEADER_CACHE_CONTROL, "no-store") ==
+               MHD_YES &&
+           MHD_add_response_header(response, "X-Content-Type-Options", "nosniff") == MHD_YES &&
+           MHD_add_response_header(response, MHD_HTTP_HEADER_CONNECTION, "close") == MHD_YES &&
+           (!r->allow ||
+            MHD_add_response_header(response, MHD_HTTP_HEADER_ALLOW, r->allow) == MHD_YES);
+}
+
+/*
+ * Builds the response, which the caller destroys. Returns NULL if out of memory. Runs on either
+ * thread.
+ */
+static struct MHD_Response *web_answer(const struct dc_web_route *routes, const char *path,
+                                       const char *method, unsigned *ret_status)
+{
+    struct reply r = {.type = PLAIN, .body = DC_BUF(DC_WEB_BODY_MAX)};
+
+    reply_to_request(routes, path, method, &r);
+    size_t len = r.body.len;
+    dc_autofree char *body = dc_buf_steal(&r.body);
+    struct MHD_Response *response =
+        body || len == 0 ? MHD_create_response_from_buffer(
+                               len, body, body ? MHD_RESPMEM_MUST_FREE : MHD_RESPMEM_PERSISTENT)
+                         : NULL;
+    if (!response)
+        return NULL;
+    body = NULL; /* The response owns the buffer. */
+    *ret_status = r.status;
+    if (add_headers(response, &r))
+        return response;
+    MHD_destroy_response(response);
+    return NULL;
+}
+
+/* Returns true if the handler for `path` may block. */
+static bool web_waits(const struct dc_web_route *routes, const char *path)
+{
+    const struct dc_web_route *route = find_route(routes, path);
+
+    return route && route->waits;
+}
+
+/* --- The server --- */
+
+#define VISITORS_MAX    32u
+#define VISITORS_PER_IP 8u
+#define HEADERS_BYTES   (16u << 10)
+#define DEADLINE_NS     (10 * DC_NS_PER_S)
+
+/* How long to stop accepting after running out of file descriptors or memory. */
+#define PAUSE_NS (DC_NS_PER_S / 10)
+
+/* Handlers need little stack, but sanitizers triple the usage. */
+#define STACK_BYTES (1u << 20)
+
+struct visitor {
+    int fd; /* Owned by libmicrohttpd. -1 if the slot is free. */
+    uint64_t deadline_ns;
+};
+
+struct dc_web {
+    const struct dc_web_route *routes;
+    int listen_fd, port;
+    int bell;    /* eventfd that stops the server thread. */
+    int done_fd; /* eventfd that signals a finished background response. */
+    struct MHD_Daemon *daemon;
+    struct dc_threads background;
+    struct dc_channel tasks;
+    pthread_t thread;
+    bool runs;
+
+    /* Used only by the server thread. */
+    struct visitor visitors[VISITORS_MAX];
+    unsigned n_visitors;
+    uint64_t pause_until_ns; /* Accept no connections before this time. */
+};
+
+/* --- Running blocking handlers in the background --- */
+
+/*
+ * A request whose connection is suspended. When it resumes, libmicrohttpd calls on_request()
+ * again to get the response.
+ */
+struct task {
+    struct dc_link link;
+    struct MHD_Connection *conn;
+    const char *path, *method;     /* Owned by the connection. */
+    struct MHD_Response *response; /* NULL if out of memory or shutting down. */
+    unsigned status;
+};
+
+static void answer_tasks(void *arg, unsigned index)
+{
+    struct dc_web *web = arg;
+    struct dc_link *link;
+
+    (void)index;
+    while ((link = dc_channel_take(&web->tasks))) {
+        struct task *task = dc_container_of(link, struct task, link);
+
+        if (dc_channel_get_state(&web->tasks) == DC_CHANNEL_OPEN)
+            task->response = web_answer(web->routes, task->path, task->method, &task->status);
+        MHD_resume_connection(task->conn);
+        (void)eventfd_write(web->done_fd, 1); /* The counter cannot overflow. */
+    }
+}
+
+/* --- Connections --- */
+
+static void visitor_put(struct dc_web *web, int fd)
+{
+    for (unsigned i = 0; i < VISITORS_MAX; i++)
+        if (web->visitors[i].fd < 0) {
+            web->visitors[i] = (struct visitor){fd, dc_clock_ns() + DEADLINE_NS};
+            web->n_visitors++;
+            return;
+        }
+    assert(0 && "a place for each connection that is let in");
+}
+
+static void visitor_drop(struct dc_web *web, int fd)
+{
+    for (unsigned i = 0; i < VISITORS_MAX; i++)
+        if (web->visitors[i].fd == fd) {
+            web->visitors[i].fd = -1;
+            web->n_visitors--;
+        }
+}
+
+/* Shuts down connections past their deadline. libmicrohttpd then sees EOF and closes them. */
+static void visitors_expire(struct dc_web *web)
+{
+    uint64_t now = dc_clock_ns();
+
+    for (unsigned i = 0; i < VISITORS_MAX; i++) {
+        struct visitor *v = &web->visitors[i];
+
+        if (v->fd < 0 || v->deadline_ns > now)
+            continue;
+        (void)shutdown(v->fd, SHUT_RDWR); /* Fails harmlessly if the peer has disconnected. */
+        v->deadline_ns = now + DC_NS_PER_S;
+    }
+}
+
+static void on_visitor(void *arg, struct MHD_Connection *conn, void **ignored,
+                       enum MHD_ConnectionNotificationCode what)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(conn, MHD_CONNECTION_INFO_CONNECTION_FD);
+
+    (void)ignored;
+    if (what == MHD_CONNECTION_NOTIFY_STARTED)
+        visitor_put(arg, info->connect_fd);
+    else
+        visitor_drop(arg, info->connect_fd);
+}
+
+/* Queues the response, or closes the connection if `response` is NULL. */
+static enum MHD_Result queue_answer(struct MHD_Connection *conn, unsigned status,
+                                    struct MHD_Response *response)
+{
+    return response ? MHD_queue_response(conn, status, response) : MHD_NO;
+}
+
+static enum MHD_Result answer_later(struct dc_web *web, struct MHD_Connection *conn,
+                                    const char *path, const char *method, void **state)
+{
+    struct task *task = calloc(1, sizeof *task);
+
+    if (!task)
+        return MHD_NO;
+    *task = (struct task){.conn = conn, .path = path, .method = method};
+    *state = task;
+    MHD_suspend_connection(conn);
+    (void)dc_channel_put(&web->tasks, &task->link);
+    return MHD_YES;
+}
+
+static enum MHD_Result on_request(void *arg, struct MHD_Connection *conn, const char *path,
+                                  const char *method, const char *version, const char *upload,
+                                  size_t *upload_len, void **state)
+{
+    const struct task *task = *state;
+    struct dc_web *web = arg;
+    unsigned status = 0;
+
+    /* Respond without reading any request body. The connection is closed afterwards. */
+    (void)version, (void)upload, (void)upload_len;
+    if (task)
+        return queue_answer(conn, task->status, task->response);
+    if (web_waits(web->routes, path))
+        return answer_later(web, conn, path, method, state);
+    struct MHD_Response *response = web_answer(web->routes, path, method, &status);
+    enum MHD_Result queued = queue_answer(conn, status, response);
+    if (response)
+        MHD_destroy_response(response);
+    return queued;
+}
+
+static void on_completed(void *arg, struct MHD_Connection *conn, void **state,
+                         enum MHD_RequestTerminationCode why)
+{
+    struct task *task = *state;
+
+    (void)arg, (void)conn, (void)why;
+    if (task && task->response)
+        MHD_destroy_response(task->response);
+    free(task);
+    *state = NULL;
+}
+
+static void let_in(struct dc_web *web)
+{
+    struct sockaddr_storage from = {0};
+    socklen_t len = sizeof from;
+    int fd =
+        accept4(web->listen_fd, (struct sockaddr *)&from, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+
+    /* On failure, libmicrohttpd closes `fd`. */
+    if (fd >= 0)
+        (void)MHD_add_connection(web->daemon, fd, (struct sockaddr *)&from, len);
+    else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM)
+        web->pause_until_ns = dc_clock_ns() + PAUSE_NS;
+}
+
+/* --- The server thread --- */
+
+static bool is_open(const struct dc_web *web, uint64_t now)
+{
+    return web->n_visitors < VISITORS_MAX && now >= web->pause_until_ns;
+}
+
+/* Returns the poll(2) timeout until the next deadline, or -1 if there is none. */
+static int wait_ms(const struct dc_web *web, uint64_t now)
+{
+    uint64_t next = now < web->pause_until_ns ? web->pause_until_ns : UINT64_MAX;
+    MHD_UNSIGNED_LONG_LONG own;
+
+    for (unsigned i = 0; i < VISITORS_MAX; i++)
+        if (web->visitors[i].fd >= 0)
+            next = DC_MIN(next, web->visitors[i].deadline_ns);
+    if (MHD_get_timeout(web->daemon, &own) == MHD_YES && own < DEADLINE_NS / DC_NS_PER_MS)
+        next = DC_MIN(next, now + own * DC_NS_PER_MS);
+    if (next == UINT64_MAX)
+        return -1;
+    return next <= now ? 0 : (int)((next - now) / DC_NS_PER_MS) + 1;
+}
+
+static void *web_main(void *arg)
+{
+    struct dc_web *web = arg;
+    const union MHD_DaemonInfo *info =
+        MHD_get_daemon_info(web->daemon, MHD_DAEMON_INFO_EPOLL_FD);
+    enum { BELL, DONE, LIBRARY, LISTEN, N };
+    struct pollfd fds[N] = {{.fd = web->bell, .events = POLLIN},
+                            {.fd = web->done_fd, .events = POLLIN},
+                            {.fd = info->epoll_fd, .events = POLLIN},
+                            {.events = POLLIN}};
+    eventfd_t answers;
+
+    while (!(fds[BELL].revents & POLLIN)) {
+        uint64_t now = dc_clock_ns();
+
+        fds[LISTEN].fd = is_open(web, now) ? web->listen_fd : -1; /* poll() ignores -1. */
+        if (poll(fds, N, wait_ms(web, now)) < 0)
+            continue; /* Interrupted, so `revents` is stale. */
+        if (fds[DONE].revents)
+            (void)eventfd_read(web->done_fd, &answers);
+        if (fds[LISTEN].revents)
+            let_in(web);
+        visitors_expire(web);
+        (void)MHD_run(web->daemon); /* It closes any connection that fails. */
+    }
+    return NULL;
+}
+
+static int thread_start(struct dc_web *web, struct dc_err *err)
+{
+    pthread_attr_t attr;
+
+    pthread_attr_init(&attr);
+    pthread_attr_setstacksize(&attr, STACK_BYTES);
+    int rc = pthread_create(&web->thread, &attr, web_main, web);
+    pthread_attr_destroy(&attr);
+    web->runs = rc == 0;
+    return rc == 0 ? 0 : dc_fail(err, DC_NO_MEMORY, rc, "thread of the HTTP endpoint");
+}
+
+/* --- Public functions --- */
+
+static void web_stop_at(struct dc_web **web)
+{
+    dc_web_stop(*web);
+}
+
+int dc_web_start(const char *endpoint, const struct dc_web_route *routes, struct dc_web **ret,
+                 struct dc_err *err)
+{
+    DC_AUTO(web_stop_at) struct dc_web *web = calloc(1, sizeof *web);
+
+    if (!web)
+        return dc_fail(err, DC_NO_MEMORY, 0, "HTTP endpoint");
+    web->routes = routes;
+    dc_channel_init(&web->tasks);
+    web->listen_fd = -1;
+    for (unsigned i = 0; i < VISITORS_MAX; i++)
+        web->visitors[i].fd = -1;
+    web->bell = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    web->done_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    if (web->bell < 0 || web->done_fd < 0)
+        return dc_fail(err, DC_UNAVAILABLE, errno, "eventfd of the HTTP endpoint");
+    if (web_listen(endpoint, &web->listen_fd, &web->port, err) != 0)
+        return -1;
+    web->daemon = MHD_start_daemon(
+        MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
+        on_request, web, MHD_OPTION_CONNECTION_LIMIT, VISITORS_MAX,
+        MHD_OPTION_PER_IP_CONNECTION_LIMIT, VISITORS_PER_IP, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+        (size_t)HEADERS_BYTES, MHD_OPTION_CONNECTION_TIMEOUT,
+        (unsigned)(DEADLINE_NS / DC_NS_PER_S), MHD_OPTION_NOTIFY_CONNECTION, on_visitor, web,
+        MHD_OPTION_NOTIFY_COMPLETED, on_completed, NULL, MHD_OPTION_END);
+    if (!web->daemon)
+        return dc_fail(err, DC_NO_MEMORY, 0, "HTTP server at %s", endpoint);
+    web->background = (struct dc_threads){.run = answer_tasks, .arg = web};
+    int rc = dc_threads_start(&web->background, 1);
+    if (rc != 0)
+        return dc_fail(err, DC_NO_MEMORY, rc, "thread of the HTTP endpoint");
+    if (thread_start(web, err) != 0)
+        return -1;
+    *ret = dc_steal(web);
+    return 0;
+}
+
+int dc_web_port(const struct dc_web *web)
+{
+    return web->port;
+}
+
+void dc_web_stop(struct dc_web *web)
+{
+    if (!web)
+        return;
+    if (web->runs) {
+        (void)eventfd_write(web->bell, 1); /* The counter cannot overflow. */
+        pthread_join(web->thread, NULL);
+    }
+    /* Resume all suspended connections, which libmicrohttpd requires before it stops. */
+    dc_channel_end(&web->tasks);
+    dc_threads_join(&web->background);
+    dc_channel_done(&web->tasks);
+    if (web->daemon)
+        MHD_stop_daemon(web->daemon);
+    dc_close_at(&web->listen_fd);
+    dc_close_at(&web->bell);
+    dc_close_at(&web->done_fd);
+    free(web);
+}

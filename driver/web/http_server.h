@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * web/http_server.h - a small HTTP server for metrics and health checks.
+ *
+ * It serves GET and HEAD on fixed paths, and returns 405 or 404 otherwise. There is no TLS or
+ * authentication, so serve nothing confidential.
+ *
+ * Each connection gets one request, 16 KiB of headers and 10 s in total. There are at most 32
+ * connections, and 8 per address. One thread handles connections and non-blocking routes, and a
+ * second runs the routes that may block.
+ */
+#pragma once
+#include "base/text/buf.h"
+#include "decant/err.h"
+
+/* Maximum size of a response body. */
+#define DC_WEB_BODY_MAX (1u << 20)
+
+struct dc_web_route {
+    const char *path; /* Such as "/metrics". NULL ends the table. */
+    const char *help; /* Short description, shown on the 404 page. */
+    const char *type; /* Content-Type, or NULL for UTF-8 plain text. */
+    /*
+     * Writes the body and returns the HTTP status. Returning -1 sends 500 with the text of
+     * `err`. At most one blocking and one non-blocking handler run at a time.
+     */
+    int (*answer)(void *arg, struct dc_buf *ret, struct dc_err *err);
+    void *arg;
+    bool waits; /* The handler may block for a second or two. Otherwise it must not block. */
+};
+
+struct dc_web;
+
+/*
+ * Starts serving on "ADDRESS:PORT". See web_listen() for the syntax and errors. `routes` must
+ * outlive the server.
+ */
+int dc_web_start(const char *endpoint, const struct dc_web_route *routes, struct dc_web **ret,
+                 struct dc_err *err);
+int dc_web_port(const struct dc_web *web);
+/* Closes all connections, waits for running handlers and frees the server. Accepts NULL. */
+void dc_web_stop(struct dc_web *web);

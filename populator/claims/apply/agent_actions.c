@@ -1,0 +1,707 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/apply/agent_actions.c - the actions that call an agent or a worker pod (probe, start
+ * and cancel), and the reading of Secrets for those calls.
+ *
+ * A copy between nodes takes three steps:
+ *
+ *     1. Read the CA, and issue a client certificate for the reader.
+ *     2. Have the agent on the source's node serve the source volume.
+ *     3. Have the agent on the target's node fill the PV, using that certificate.
+ *
+ * In worker mode, two pods take the place of the agents. The certificate contains the fill's ID
+ * and generation, and gives access only to that source. The CA's key stays in memory only for
+ * one signature. After a crash all steps are repeated, and the agents recognise the jobs that
+ * are running.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/crypto/checksum_list.h"
+#include "base/num.h"
+#include "claims/apply/apply.h"
+#include "claims/apply/fill_status.h"
+#include "claims/apply/zeroing.h"
+#include "claims/sources/pinned_version.h"
+#include "claims/sources/probe.h"
+#include "claims/sources/secret_changes.h"
+#include "claims/sources/shared_listings.h"
+#include "rpc/fill_error.h"
+#include "runtime/certs/cert_secrets.h"
+#include "runtime/certs/certs.h"
+#include "runtime/storage/destroy.h"
+#include "shared/agent_client/error_json.h"
+#include "shared/agent_client/job_calls.h"
+#include "shared/agent_client/volume_message.h"
+#include "shared/source_spec/backup_source.h"
+#include "shared/source_spec/import_kinds.h"
+#include "shared/source_spec/source_spec.h"
+#include "shared/volumes/class_traits.h"
+#include "shared/volumes/clone_source_pvc.h"
+#include "shared/worker_pod/worker_pod.h"
+
+/*
+ * The timeout for listing files: ten million files take 10,000 pages. The agent detects an
+ * unresponsive server much sooner.
+ */
+#define LIST_MS  3600000u
+#define START_MS 15000u
+/* The CRD limits the name of a checksum file to 255 bytes. */
+#define CHECKSUM_SIZE (sizeof DC_CHECKSUM_IN_FILE + 255)
+
+/* The agents expect this prefix in the name of a reader's certificate. */
+#define READER_PREFIX "decant-copy-"
+/* The maximum lifetime of a reader's certificate. Each retry gets a new certificate. */
+#define READER_LIFE_S (24u * 3600u)
+
+/* Casts away const for protobuf-c. This is safe because the message is only serialised. */
+static char *borrow_text(const char *text)
+{
+    return (char *)(uintptr_t)text;
+}
+
+/* --- Secrets --- */
+
+static size_t list_needs(const struct dc_action_run *run, struct dc_need ret[DC_MAX_NEEDS])
+{
+    const struct dc_observation *s = run->s;
+    size_t n = dc_observation_needs(run->view, s, ret);
+
+    /* kubelet attaches and mounts a worker pod's volumes, and reads their Secrets itself. */
+    if (dc_writer_is_pod(s->observed.hidden.route.writer))
+        return n;
+    n = dc_volume_needs(s->volume, false, ret, n);
+    return dc_volume_needs(s->copied, true, ret, n);
+}
+
+static int take_secret(struct dc_credentials *found, const struct dc_need *need, const char *ns,
+                       const struct dc_answer *a, struct dc_err *err)
+{
+    if (a->answer == DC_KUBE_DONE)
+        return dc_credentials_take(found, need, a->body, err);
+    return dc_fail(err, DC_NOT_FOUND, 0, "waiting for %s %s in namespace %s, which %s",
+                   dc_need_is_config_map(need) ? "ConfigMap" : "Secret", need->name,
+                   need->ns ? need->ns : ns,
+                   a->answer == DC_KUBE_NOT_FOUND ? "does not exist" : "may not be read");
+}
+
+/* Records that credentials are missing. `need` is NULL for those of a ServiceAccount. */
+static void note_missing(struct dc_action_run *run, const struct dc_need *need,
+                         const struct dc_err *err)
+{
+    struct dc_secrets_findings *s = &run->entry->secrets;
+
+    s->state = DC_SECRETS_MISSING;
+    s->of_volume = need && need->ns && need->kind != DC_NEEDS_PROXY_CA;
+    s->of_login = !need;
+    s->tries++;
+    s->at_ms = run->view->now_ms;
+    (void)dc_text_set(&s->problem, err->msg);
+}
+
+static void take_secrets(struct dc_action_run *run, const struct dc_need *needs, size_t n)
+{
+    DC_AUTO(dc_credentials_done) struct dc_credentials found = {0};
+    struct dc_secrets_findings *s = &run->entry->secrets;
+    struct dc_err err = {0};
+
+    for (size_t i = 0; i < n; i++) {
+        if (take_secret(&found, &needs[i], run->s->source_ns, &run->view->answers[i], &err) ==
+            0)
+            continue;
+        note_missing(run, &needs[i], &err);
+        return;
+    }
+    if (dc_login_take(run->view, &found, &err) != 0) {
+        note_missing(run, NULL, &err);
+        return;
+    }
+    dc_secrets_forget(s);
+    s->have = found;
+    s->state = DC_SECRETS_READY;
+    (void)snprintf(s->volume, sizeof s->volume, "%s", dc_uid(run->s->volume));
+    found = (struct dc_credentials){0};
+}
+
+void dc_run_read_secrets(struct dc_action_run *run)
+{
+    struct dc_need needs[DC_MAX_NEEDS];
+    size_t n = list_needs(run, needs);
+    const json_t *spec = dc_observation_source_spec(run->s);
+    bool answered = run->step == DC_STEP_SECRETS && run->view->n_answers == n &&
+                    dc_login_is_answered(run->view, spec);
+
+    for (size_t i = 0; answered && i < n; i++)
+        answered = run->view->answers[i].answer != DC_KUBE_UNKNOWN;
+    if (answered) {
+        take_secrets(run, needs, n);
+        dc_record_secret_versions(run);
+        dc_claims_metrics_action(run->claims->metrics, DC_ACT_READ_SECRETS, true);
+        dc_plan_again(run);
+        return;
+    }
+    for (size_t i = 0; i < n; i++)
+        dc_read(run->out, dc_need_is_config_map(&needs[i]) ? DC_KUBE_CONFIGMAP : DC_KUBE_SECRET,
+                needs[i].ns ? needs[i].ns : run->s->source_ns, needs[i].name);
+    dc_log_in(run->out, &run->claims->logins, run->s->source_ns, spec);
+    run->out->step = DC_STEP_SECRETS;
+    run->out->tolerant = true;
+}
+
+static void read_authority(struct dc_action_run *run)
+{
+    dc_read(run->out, DC_KUBE_SECRET, run->view->config->ns, DC_CA_SECRET);
+    run->out->step = DC_STEP_AUTHORITY;
+}
+
+static void take_authority(const struct dc_action_run *run, struct dc_rotation *ret)
+{
+    const struct dc_answer *a = &run->view->answers[0];
+
+    if (a->answer != DC_KUBE_DONE)
+        return;
+    dc_secret_read_ca(ret, a->body);
+    dc_secret_wipe(a->body);
+}
+
+/* --- Responses --- */
+
+static void take_cancellation(struct dc_entry *e, const struct dc_err *err)
+{
+    struct dc_err contact = *err;
+
+    if (err->kind == DC_OK) {
+        dc_fill_stream_leave(e);
+        e->fill.state = DC_FILL_CANCELLED;
+        e->fill.lost = 0;
+        return;
+    }
+    /* Retry after any error, because the agent must confirm that it has released the volume. */
+    contact.kind = DC_UNAVAILABLE;
+    dc_fill_trouble(e, &contact);
+}
+
+static void take_export_end(struct dc_entry *e, const struct dc_err *err, uint64_t now_ms)
+{
+    struct dc_fill_findings *f = &e->fill;
+
+    if (err->kind == DC_OK) {
+        f->export_over = true;
+        f->export_lost = 0;
+        free(e->last.release_on);
+        e->last.release_on = dc_steal(e->last.export_node);
+        return;
+    }
+    f->export_lost++;
+    f->export_ms = now_ms;
+    (void)dc_text_set(&f->export_message, err->msg);
+}
+
+/*
+ * Explains why an old agent rejects singleRequest. Such an agent sees no URL, and so has not
+ * used up the one-time link; the fill is retried until the agent is upgraded.
+ */
+static struct dc_err explain_start_error(const struct dc_entry *e, const struct dc_err *err)
+{
+    struct dc_err explained = {0};
+
+    if (!e->last.single_request || err->kind != DC_BAD_INPUT)
+        return *err;
+    (void)dc_fail(&explained, DC_PRECONDITION, 0,
+                  "the agent rejected the request (%.200s). If decant-node is older than the "
+                  "controller, upgrade it to use singleRequest",
+                  err->msg);
+    return explained;
+}
+
+void dc_take_agent_answer(struct dc_action_run *run, const struct dc_agent_answer *answer)
+{
+    struct dc_entry *e = run->entry;
+
+    if (e->last.kind == DC_ACT_PROBE && e->probe.is_of_backup) {
+        dc_probe_take_backup(&e->probe, answer, run->view->now_ms);
+        /* Read the Secrets again, in case the user corrects the credentials or the key. */
+        if (e->probe.state != DC_PROBE_OK)
+            dc_secrets_forget(&e->secrets);
+    } else if (e->last.kind == DC_ACT_PROBE) {
+        struct dc_agent_answer explained = *answer;
+
+        dc_probe_explain_deadline(e, &explained.err);
+        dc_probe_take(&e->probe, &explained, run->view->now_ms);
+        dc_probe_enforce_pin(&e->probe,
+                             dc_view_by_uid(run->view, DC_KUBE_IMPORT, e->source_uid));
+    } else if (e->last.kind == DC_ACT_CANCEL_FILL) {
+        take_cancellation(e, &answer->err);
+    } else if (e->last.kind == DC_ACT_END_EXPORT) {
+        take_export_end(e, &answer->err, run->view->now_ms);
+    } else {
+        if (answer->reply)
+            dc_fill_on_status(run->claims, e, (const void *)answer->reply);
+        /*
+         * Old agents reject a request without a volume, so provide one. If the error had
+         * another cause, the next request reports it again.
+         */
+        if (e->last.later && answer->err.kind == DC_BAD_INPUT)
+            e->fill.use = DC_USE_WANTS;
+        if (answer->reply)
+            e->fill.renew_ms = e->secrets.have.renew_ms;
+        if (answer->reply && !e->last.later)
+            e->unwritten[0] = '\0';
+        dc_secrets_forget(&e->secrets);
+        const struct dc_err err = explain_start_error(e, &answer->err);
+        dc_fill_started(e, &err);
+    }
+}
+
+/* Handles a call that could not be sent as if the agent had returned the error. */
+static void fail_call(struct dc_action_run *run, const struct dc_err *err)
+{
+    dc_take_agent_answer(run, &(struct dc_agent_answer){.err = *err});
+    run->call_has_failed = true;
+    dc_plan_again(run);
+}
+
+/* --- Finding the agent, and describing the source and the volumes --- */
+
+static bool is_for_worker(const struct dc_action_run *run)
+{
+    return dc_writer_is_pod(run->s->observed.hidden.route.writer) && !run->action->later &&
+           run->action->kind != DC_ACT_END_EXPORT;
+}
+
+static int find_callee(const struct dc_action_run *run, struct dc_agent_pod *ret,
+                       struct dc_err *err)
+{
+    const char *node = run->action->node;
+    bool worker = is_for_worker(run);
+
+    if (worker ? dc_worker_pod_runs(run->s->worker, ret)
+               : dc_agent_pod_on(run->view, run->s->bundle, node, ret))
+        return 0;
+    return dc_fail(err, DC_UNAVAILABLE, 0, "no %s is ready on node %s",
+                   worker ? "worker pod" : "decant-node agent", node);
+}
+
+static int find_exporter(const struct dc_action_run *run, struct dc_agent_pod *ret,
+                         struct dc_err *err)
+{
+    const char *from = run->s->observed.export.node;
+    char name[DC_EXPORT_POD_NAME_SIZE];
+
+    if (run->s->observed.hidden.route.writer != DC_WRITER_TWO_WORKERS)
+        return dc_agent_pod_on(run->view, run->s->bundle, from, ret)
+                   ? 0
+                   : dc_fail(err, DC_UNAVAILABLE, 0, "no decant-node agent is ready on node %s",
+                             from);
+    if (dc_worker_pod_runs(run->s->export_pod, ret))
+        return 0;
+    return dc_fail(err, DC_UNAVAILABLE, 0, "pod %s is not running",
+                   dc_export_pod_name(run->entry->uid, name));
+}
+
+static int describe_source(const struct dc_action_run *run, struct dc_folder_messages *folders,
+                           struct dc_source_message *ret, struct dc_err *err)
+{
+    const struct dc_server_settings plain = {
+        &run->claims->settings->agents.plain_registries,
+        dc_view_get(run->view, DC_KUBE_CDICONFIG, NULL, "config"), run->s->source_ns};
+
+    dc_source_message(dc_observation_source_spec(run->s), &run->entry->secrets.have, &plain,
+                      ret);
+    dc_source_message_folders(dc_observation_source_spec(run->s), &run->entry->secrets.have,
+                              &plain, folders, ret);
+    return dc_source_message_check(ret, err);
+}
+
+static int describe_volume(const struct dc_action_run *run, const json_t *volume,
+                           const struct dc_agent_pod *callee, struct dc_volume_message *ret,
+                           struct dc_err *err)
+{
+    const struct dc_credentials *secrets = &run->entry->secrets.have;
+    bool copied = volume == run->s->copied;
+    struct dc_volume_objects objects = {
+        .volume = volume,
+        .claim = run->s->claim,
+        .temporary =
+            copied && dc_copy_source_is_temporary(volume, run->view->config->volumes_ns),
+        .attachment = copied ? NULL : run->s->attachment,
+        .driver = dc_view_get(run->view, DC_KUBE_CSIDRIVER, NULL,
+                              dc_json_str(volume, "spec.csi.driver")),
+        .pod = callee->pod,
+    };
+
+    if (!is_for_worker(run)) {
+        objects.stage = copied ? secrets->copied_stage : secrets->stage;
+        objects.publish = copied ? secrets->copied_publish : secrets->publish;
+    }
+    return dc_volume_message(&objects, ret, err);
+}
+
+/* --- Probe --- */
+
+void dc_run_probe(struct dc_action_run *run)
+{
+    Decant__V1alpha1__ProbeSourceRequest req = DECANT__V1ALPHA1__PROBE_SOURCE_REQUEST__INIT;
+    struct dc_backup_request find;
+    const json_t *spec = dc_observation_source_spec(run->s);
+    struct dc_entry *e = run->entry;
+    struct dc_source_message source = {0};
+    struct dc_folder_messages folders;
+    struct dc_agent_pod pod;
+    struct dc_err err = {0};
+
+    /*
+     * Reading an image's layers is slow, so a PVC's probe normally skips it. If the Import has
+     * been rejected, read them anyway, so that invalid file names fail before a volume is
+     * provisioned.
+     */
+    req.reads_layers = e->import || dc_import_is_refused(run->s->source);
+    const bool only_lists =
+        dc_import_has_listing(spec) && !(req.reads_layers && dc_import_has_layers(spec));
+    run->follows =
+        only_lists && !e->import && dc_listing_follow(run->claims, e, run->view->now_ms);
+    if (run->follows)
+        return;
+    run->probes = true;
+    e->probe.is_of_backup = run->s->observed.source.backup.wanted;
+    struct dc_probes *probes = e->import ? &run->claims->import_probes : &run->claims->probes;
+    if (!dc_probes_enter(probes, e))
+        return;
+    (void)dc_text_set(&e->probe.node, run->action->node);
+    if (e->probe.tries > 0)
+        dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_PROBE);
+    if (find_callee(run, &pod, &err) != 0 ||
+        describe_source(run, &folders, &source, &err) != 0) {
+        fail_call(run, &err);
+        return;
+    }
+    req.source = &source.source;
+    req.content_type = source.content;
+    req.asks_version = dc_cache_is_allowed(spec);
+    req.checksum_file = borrow_text(dc_json_text_or_empty(spec, "checksumFile"));
+    if (e->probe.is_of_backup) {
+        dc_backup_make_request(run->view, run->s->claim, spec, &find);
+        find.message.mark = &source.source;
+        dc_call_agent(run->out, run->claims->agents, &pod, "FindBackup", &find.message.base,
+                      LIST_MS);
+    } else {
+        dc_call_agent(run->out, run->claims->agents, &pod, "ProbeSource", &req.base,
+                      source.source.files ? LIST_MS : dc_probes_choose_deadline(probes, e));
+    }
+    if (run->out->job) /* Deleting the PVC must not wait for the probe. */
+        run->out->job->interruptible = true;
+    if (run->out->job && only_lists)
+        dc_listing_begin(e, run->view->now_ms);
+}
+
+/* --- Start --- */
+
+/* Returns the expected checksum, or a reference to the file that contains it. */
+static char *checksum_of(const struct dc_action_run *run, char ret[CHECKSUM_SIZE])
+{
+    const char *file = dc_json_str(dc_observation_source_spec(run->s), "checksumFile");
+
+    if (!file)
+        return (char *)(uintptr_t)dc_json_text_or_empty(dc_observation_source_spec(run->s),
+                                                        "checksum");
+    (void)snprintf(ret, CHECKSUM_SIZE, DC_CHECKSUM_IN_FILE "%s", file);
+    return ret;
+}
+
+/* Returns the previous worker pod's checkpoint, from memory or else from the temporary PVC. */
+static char *checkpoint_of(const struct dc_action_run *run)
+{
+    const char *reported = run->entry->fill.checkpoint;
+    const char *noted = dc_json_annotation(run->s->hidden, DC_NOTE_CHECKPOINT);
+
+    return (char *)(uintptr_t)(reported ? reported : noted ? noted : "");
+}
+
+/*
+ * Builds the part of a StartFill request that is the same for writing and for serving a volume.
+ */
+static Decant__V1alpha1__StartFillRequest make_request(const struct dc_action_run *run,
+                                                       char claim[DC_CLAIM_TEXT_SIZE])
+{
+    Decant__V1alpha1__StartFillRequest req = DECANT__V1ALPHA1__START_FILL_REQUEST__INIT;
+
+    req.fill_id = run->entry->fill.hidden_uid;
+    req.generation = run->action->generation;
+    req.claim = borrow_text(dc_claim_text(run->entry->ns, run->entry->name, claim));
+    req.tenant = borrow_text(run->s->source_ns ? run->s->source_ns : "");
+    return req;
+}
+
+/*
+ * Sends StartFill to the writer. `remote` is NULL unless the source is a volume on another
+ * node.
+ */
+static int start_fill(struct dc_action_run *run, Decant__V1alpha1__RemoteSource *remote,
+                      struct dc_err *err)
+{
+    const struct dc_observation *s = run->s;
+    const json_t *spec = dc_observation_source_spec(s);
+    char claim[DC_CLAIM_TEXT_SIZE], checksum[CHECKSUM_SIZE], name[512];
+    Decant__V1alpha1__StartFillRequest req = make_request(run, claim);
+    Decant__V1alpha1__UploadSource upload = DECANT__V1ALPHA1__UPLOAD_SOURCE__INIT;
+    DC_AUTO(dc_volume_message_done) struct dc_volume_message volume = {0};
+    DC_AUTO(dc_volume_message_done) struct dc_volume_message copied = {0};
+    struct dc_source_message source = {0};
+    struct dc_folder_messages folders;
+    struct dc_agent_pod pod;
+
+    if (!run->action->later && dc_check_may_write(s->volume, run->action->permit, err) != 0)
+        return -1;
+    if (find_callee(run, &pod, err) != 0 ||
+        (!run->action->later && describe_volume(run, s->volume, &pod, &volume, err) != 0) ||
+        describe_source(run, &folders, &source, err) != 0)
+        return -1;
+    if (remote) {
+        dc_source_message_remote(remote, &source);
+    } else if (s->copied) {
+        if (describe_volume(run, s->copied, &pod, &copied, err) != 0)
+            return -1;
+        dc_source_message_copy(&copied.volume, &source);
+    } else if (dc_upload_is(s)) {
+        (void)snprintf(name, sizeof name, "%s/%s", run->entry->ns,
+                       dc_json_text_or_empty(s->used, "name"));
+        upload.upload = name;
+        source.source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_UPLOAD;
+        source.source.upload = &upload;
+    }
+    const struct dc_zeroing zeroing =
+        run->action->later ? (struct dc_zeroing){0} : dc_take_zeroing(run);
+
+    volume.volume.reads_as_zeros = zeroing.reads_as_zeros;
+    volume.volume.tail_is_exempt = zeroing.tail_is_exempt;
+    req.volume = run->action->later ? NULL : &volume.volume;
+    req.attach_later = run->action->later;
+    req.upload_begun = s->observed.hidden.sends;
+    req.source = &source.source;
+    req.content_type = source.content;
+    req.device_nodes = source.device_nodes;
+    req.checksum = checksum_of(run, checksum);
+    req.validator = borrow_text(dc_json_text_or_empty(s->used, "validator"));
+    /*
+     * Skip the checksum if the space after the image is not zeroed: a later copy reads the
+     * whole device, and would get a different sum.
+     */
+    req.sums_content =
+        s->observed.cache.own && !s->observed.cache.is_spare && !zeroing.tail_is_exempt;
+    req.content_sum = borrow_text(dc_observation_content_sum(s));
+    req.preallocate = dc_json_bool(spec, "preallocation");
+    if (is_for_worker(run))
+        req.checkpoint = checkpoint_of(run);
+
+    if (!dc_fill_stream_join(run->claims, run->entry, &pod))
+        return dc_fail(err, DC_UNAVAILABLE, 0, "out of memory");
+    /* Reset the status sequence number, because this may be a different agent. */
+    run->entry->fill.change = 0;
+    run->entry->fill.starting = true;
+    run->entry->last.single_request = dc_source_is_single_request(spec);
+    dc_call_agent(run->out, run->claims->agents, &pod, "StartFill", &req.base, START_MS);
+    return 0;
+}
+
+/* --- A copy from another node --- */
+
+static Decant__V1alpha1__VolumeMode mode_of(const json_t *volume)
+{
+    return dc_json_text_is(volume, "spec.volumeMode", "Block")
+               ? DECANT__V1ALPHA1__VOLUME_MODE__BLOCK
+               : DECANT__V1ALPHA1__VOLUME_MODE__FILESYSTEM;
+}
+
+static int make_reader(struct dc_action_run *run, struct dc_err *err)
+{
+    DC_AUTO(dc_rotation_done) struct dc_rotation ca = {0};
+    DC_AUTO(dc_key_pair_done) struct dc_key_pair pair = {0};
+    char name[sizeof READER_PREFIX + DC_UID_SIZE + 24];
+    const struct dc_leaf_spec leaf = {
+        .name = name,
+        .life_s = DC_MIN(run->view->config->lifetimes.leaf_s, (uint64_t)READER_LIFE_S)};
+
+    take_authority(run, &ca);
+    (void)snprintf(name, sizeof name, READER_PREFIX "%s-%" PRId64, run->entry->fill.hidden_uid,
+                   run->action->generation);
+    if (!ca.ca.now.crt || !ca.ca.now.key ||
+        dc_ca_issue(&ca.ca.now, &leaf, run->view->wall_ms / 1000, &pair, err) != 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "cannot issue a certificate for a copy from one node to another: "
+                       "Secret " DC_CA_SECRET
+                       " has no valid CA certificate and key in tls.crt and tls.key");
+    dc_autofree char *bundle = dc_rotation_bundle(&ca);
+    run->entry->last.reader =
+        json_pack("{ss ss ss}", "certificate", pair.crt, "key", pair.key, "ca", bundle);
+    return run->entry->last.reader ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "certificate of a copy");
+}
+
+static int start_export(struct dc_action_run *run, struct dc_err *err)
+{
+    char claim[DC_CLAIM_TEXT_SIZE];
+    Decant__V1alpha1__StartFillRequest req = make_request(run, claim);
+    Decant__V1alpha1__Source source = DECANT__V1ALPHA1__SOURCE__INIT;
+    Decant__V1alpha1__VolumeSource volume = DECANT__V1ALPHA1__VOLUME_SOURCE__INIT;
+    Decant__V1alpha1__Lend to = DECANT__V1ALPHA1__LEND__INIT;
+    DC_AUTO(dc_volume_message_done) struct dc_volume_message copied = {0};
+    struct dc_agent_pod pod;
+
+    if (find_exporter(run, &pod, err) != 0 ||
+        describe_volume(run, run->s->copied, &pod, &copied, err) != 0)
+        return -1;
+    to.mode = mode_of(run->s->volume);
+    volume.volume = &copied.volume;
+    source.kind_case = DECANT__V1ALPHA1__SOURCE__KIND_VOLUME;
+    source.volume = &volume;
+    req.source = &source;
+    req.lend = &to;
+    dc_call_agent(run->out, run->claims->agents, &pod, "StartFill", &req.base, START_MS);
+    run->out->step = DC_STEP_EXPORT;
+    return 0;
+}
+
+static int start_remote_fill(struct dc_action_run *run, struct dc_err *err)
+{
+    Decant__V1alpha1__RemoteSource remote = DECANT__V1ALPHA1__REMOTE_SOURCE__INIT;
+    dc_autojson json_t *reader = dc_steal(run->entry->last.reader);
+    char target[DC_AGENT_TARGET_SIZE], name[DC_WORKER_NAME_SIZE];
+    struct dc_agent_pod pod;
+
+    if (find_exporter(run, &pod, err) != 0)
+        return -1;
+    dc_agent_target(&pod, target);
+    if (pod.hidden_uid)
+        remote.name = borrow_text(dc_worker_name(pod.hidden_uid, name));
+    remote.endpoint = target;
+    remote.ca = borrow_text(dc_json_text_or_empty(reader, "ca"));
+    remote.certificate = borrow_text(dc_json_text_or_empty(reader, "certificate"));
+    remote.private_key = borrow_text(dc_json_text_or_empty(reader, "key"));
+    remote.mode = mode_of(run->s->copied);
+    return start_fill(run, &remote, err);
+}
+
+static void fail_export(struct dc_action_run *run, struct dc_err *err)
+{
+    if (run->s->observed.hidden.route.writer == DC_WRITER_TWO_WORKERS)
+        (void)dc_wrap(err, "serve volume %s", dc_name(run->s->copied));
+    else
+        (void)dc_wrap(err, "serve PV %s on node %s", dc_name(run->s->copied),
+                      run->s->observed.export.node);
+    fail_call(run, err);
+}
+
+/*
+ * Whether an earlier controller has already stopped the job that serves the source. In that
+ * case only the writing agent knows the result of the copy.
+ */
+static bool is_lending_over(const struct dc_agent_answer *answer)
+{
+    const Decant__V1alpha1__FillStatus *status = (const void *)answer->reply;
+
+    if (!status)
+        return answer->err.kind == DC_FENCED;
+    return status->error && strcmp(status->error->reason, dc_err_reason(DC_CANCELLED)) == 0;
+}
+
+static void copy_from_elsewhere(struct dc_action_run *run)
+{
+    const struct dc_agent_answer *answer =
+        run->step == DC_STEP_EXPORT ? dc_agent_answer(run->view) : NULL;
+    const Decant__V1alpha1__FillStatus *status = answer ? (const void *)answer->reply : NULL;
+    struct dc_err err = answer ? answer->err : (struct dc_err){0};
+
+    if (run->step == DC_STEP_AUTHORITY) {
+        if (make_reader(run, &run->out->failure) != 0)
+            dc_secrets_forget(&run->entry->secrets);
+        else if (start_export(run, &err) != 0)
+            fail_export(run, &err);
+    } else if (!answer) {
+        read_authority(run);
+    } else if (is_lending_over(answer)) {
+        dc_err_clear(&err);
+        if (start_remote_fill(run, &err) != 0)
+            fail_call(run, &err);
+    } else if (!status) {
+        fail_export(run, &err);
+    } else if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED && status->error) {
+        dc_fill_error_read(status->error, &err);
+        fail_export(run, &err);
+        /* The source cannot be served, and retrying will not help. */
+        if (!status->error->retryable) {
+            run->entry->fill.retryable = false;
+            run->entry->fill.cause = dc_cause_of(&err);
+        }
+    } else if (start_remote_fill(run, &err) != 0) {
+        fail_call(run, &err);
+    }
+}
+
+void dc_run_start_fill(struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    const struct dc_obs_hidden_claim *hidden = &s->observed.hidden;
+    struct dc_entry *e = run->entry;
+    int64_t generation = run->action->generation;
+    struct dc_err err = {0};
+
+    if (generation > 1 && e->fill.generation != generation && e->fill.state != DC_FILL_RUNNING)
+        dc_claims_metrics_retry(run->claims->metrics, DC_CLAIMS_RETRY_FILL);
+    dc_fill_begin(e, hidden->uid, generation);
+    e->last.later = run->action->later;
+    e->last.single_request = false;
+    if (!dc_observation_source_spec(s))
+        dc_fail(&err, DC_CORRUPT, 0,
+                "temporary PVC %s has no readable annotation with its source",
+                dc_name(s->hidden));
+    else if (hidden->strategy == DC_STRATEGY_COPY && !s->copied)
+        dc_fail(&err, DC_UNAVAILABLE, 0, "the source PV %s has been deleted", hidden->copied);
+    else if (!dc_upload_is(s) &&
+             (hidden->route.writer == DC_WRITER_TWO_WORKERS || s->observed.export.node[0]))
+        copy_from_elsewhere(run);
+    else
+        (void)start_fill(run, NULL, &err);
+    if (err.kind != DC_OK)
+        fail_call(run, &err);
+}
+
+/* --- Cancel and release --- */
+
+void dc_run_cancel_fill(struct dc_action_run *run)
+{
+    struct dc_entry *e = run->entry;
+    struct dc_agent_pod pod;
+    struct dc_err err = {0};
+
+    dc_fill_begin(e, run->s->observed.hidden.uid, run->action->generation);
+    if (run->action->kind == DC_ACT_END_EXPORT) {
+        (void)dc_text_set(&e->last.export_node, run->s->observed.export.node);
+        (void)dc_text_set(&e->last.release_by, run->s->bundle);
+    }
+    if (find_callee(run, &pod, &err) == 0)
+        dc_call_cancel_job((struct dc_job_call){run->claims->agents, &pod, run->out},
+                           e->fill.hidden_uid, run->action->generation, false);
+    else
+        fail_call(run, &err);
+}
+
+void dc_release_fill_later(struct dc_action_run *run)
+{
+    const struct dc_obs_hidden_claim *hidden = &run->s->observed.hidden;
+
+    (void)dc_text_set(&run->entry->last.release_by, run->s->bundle);
+    if (!dc_writer_is_pod(hidden->route.writer) && (hidden->volume_name[0] || hidden->awaits))
+        (void)dc_text_set(&run->entry->last.release_on, hidden->node);
+}
+
+void dc_release_fill(struct dc_claims *c, struct dc_entry *e)
+{
+    dc_autofree char *node = dc_steal(e->last.release_on);
+    struct dc_agent_pod pod;
+
+    if (!node)
+        return;
+    DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(c->work);
+    if (dc_agent_pod_on(&view, e->last.release_by, node, &pod))
+        dc_call_release_job((struct dc_job_call){c->agents, &pod, NULL}, e->fill_id);
+}

@@ -1,0 +1,365 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/apply/create_actions.c - the actions that create the temporary PVC, the objects that a
+ * clone reads from, and worker pods.
+ *
+ * All names are derived from the user's PVC, or from the temporary PVC and its generation, so a
+ * restarted controller finds the objects again. If an action needs two objects, each reconcile
+ * creates one that is missing.
+ */
+#include <string.h>
+
+#include "base/text/buf.h"
+#include "claims/apply/apply.h"
+#include "claims/apply/temporary_pvc.h"
+#include "claims/apply/worker_sharing.h"
+#include "claims/sources/pinned_version.h"
+#include "claims/sources/probe.h"
+#include "observe/clone.h"
+#include "observe/proxy_claim.h"
+#include "observe/snapshot.h"
+#include "observe/writer.h"
+#include "runtime/storage/new_claim.h"
+#include "runtime/storage/private_storage.h"
+#include "shared/source_spec/backup_source.h"
+#include "shared/source_spec/source_spec.h"
+#include "shared/volumes/clone_source_pvc.h"
+#include "shared/volumes/new_pv_binding.h"
+#include "shared/worker_pod/worker_launch.h"
+
+#define MEMBERS_BYTES (DC_CLONE_MEMBERS_MAX * (DC_UID_SIZE + 1))
+
+/* --- The temporary PVC --- */
+
+/*
+ * Makes the temporary PVC use a cached volume or a spare. The original source is not read, so
+ * its validator is cleared.
+ */
+static void take_from_cache(const struct dc_action_run *run, struct dc_hidden_claim_spec *spec)
+{
+    const struct dc_observation *s = run->s;
+
+    spec->cached = dc_name(s->cache.spare_volume ? s->cache.first : s->cache.claim);
+    spec->validator = "";
+    if (!s->cache.spare_volume) {
+        spec->used_spec = s->cache.clone;
+        return;
+    }
+    spec->spare = s->cache.spare_volume;
+    spec->clone = NULL;
+    spec->node = "";
+}
+
+/*
+ * Creates the PVC, taking ownership of `claim`. Unless `proxy` is NULL, its PV is provisioned
+ * through a proxy PVC.
+ */
+static void create_claim(struct dc_action_run *run, json_t *claim,
+                         const struct dc_proxy_request *proxy)
+{
+    if (proxy && !dc_request_proxy(claim, proxy))
+        json_decref(dc_steal(claim));
+    dc_create_claim(run->view, run->s->claim, claim, run->out);
+}
+
+static struct dc_proxy_request describe_proxy(const struct dc_action_run *run)
+{
+    const struct dc_obs_class *c = &run->s->observed.class;
+    const bool is_restored = run->action->route.writer == DC_WRITER_DRIVER;
+
+    if (!c->per_tenant)
+        return (struct dc_proxy_request){run->view->config->volumes_ns, NULL, true};
+    return (struct dc_proxy_request){run->s->source_ns, is_restored ? run->s->origin : NULL,
+                                     c->needs_unique_name};
+}
+
+/*
+ * Returns the node to request for a clone with Immediate binding: the source's node if that is
+ * needed and allowed, or else "".
+ */
+static const char *choose_clone_node(const struct dc_obs_origin *o, enum dc_strategy strategy)
+{
+    return o->outside_class || (o->crosses_zones && strategy == DC_STRATEGY_CSI) ? "" : o->node;
+}
+
+void dc_run_create_hidden_claim(struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    const struct dc_action *a = run->action;
+    const struct dc_obs_origin *o = &s->observed.origin;
+    const struct dc_hidden_claim_clone clone = {
+        .strategy = a->strategy,
+        .why = a->why,
+        .replays = dc_writer_is_pod(a->route.writer) && o->skips_journal,
+        .read_only = a->strategy == DC_STRATEGY_CSI && o->lossy,
+        .claim = o->by_volume ? dc_name(s->copy_source) : NULL,
+        .expands = a->bytes > 0 && a->bytes < s->observed.claim.request_bytes,
+        .snapshot = run->entry->snapshot.name,
+        .volume = s->observed.copy_source.ready && !s->observed.copy_source.deleting
+                      ? s->observed.copy_source.volume
+                      : o->volume,
+        .origin = o->uid,
+        .node = choose_clone_node(o, a->strategy),
+    };
+    const char *class = dc_text(s->observed.claim.class_name);
+    bool at_risk = dc_new_volume_at_risk(run->view, class);
+    bool announces = at_risk || !dc_new_volume_is_retained(run->view, class);
+    const json_t *marked =
+        a->route.supply == DC_SUPPLY_STATIC
+            ? dc_view_get(run->view, DC_KUBE_PV, NULL, s->observed.class.marked)
+            : NULL;
+    const struct dc_proxy_request proxy = describe_proxy(run);
+    char etag[DC_PROBE_ETAG_SIZE];
+    struct dc_hidden_claim_spec spec = {
+        .clone = o->clone ? &clone : NULL,
+        .claim = s->claim,
+        .source = s->source,
+        .volumes_ns = run->view->config->volumes_ns,
+        .class = class,
+        .marked = dc_json_str(marked, "metadata.name"),
+        .bytes = a->bytes,
+        .node = a->node,
+        .from = a->from,
+        .bundle = s->bundle[0] ? s->bundle : NULL,
+        .validator = dc_probe_choose_validator(
+            &run->entry->probe, dc_observation_source_spec(s),
+            dc_import_is_pinned(s->source) ? 0 : run->entry->restarts, etag),
+        .labels = run->entry->probe.labels,
+        .attempt = run->entry->restarts + 1,
+        .route = a->route,
+        .reuses_volume = dc_json_at(marked, "spec.claimRef") != NULL,
+        .provisioner = announces ? s->observed.class.provisioner : NULL,
+        .at_risk = at_risk,
+    };
+    json_t *hidden = NULL;
+
+    if (run->entry->replaced)
+        spec.suggested_node = dc_find_healthy_node(run->view, s);
+    if (s->observed.source.backup.wanted) {
+        spec.used_spec =
+            dc_view_hold(run->view, dc_backup_resolve(dc_observation_source_spec(s),
+                                                      run->entry->probe.backup));
+        run->out->incomplete |= !spec.used_spec;
+        if (!s->observed.class.is_static)
+            spec.bytes = dc_backup_volume_bytes(run->view, s->claim, run->entry->probe.backup);
+    }
+    if (s->cache.clone || a->route.supply == DC_SUPPLY_SPARE)
+        take_from_cache(run, &spec);
+    else if (dc_require_pinned_version(&run->entry->probe, s->source, &run->out->failure) != 0)
+        return;
+    if (dc_hidden_claim_make(&spec, &hidden, &run->out->failure) == 0)
+        create_claim(run, hidden, a->route.supply == DC_SUPPLY_PROXY ? &proxy : NULL);
+}
+
+/*
+ * The action applies to the temporary PVC or to the PVC that a copy reads from, whichever needs
+ * it.
+ */
+void dc_run_patch_binding(struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    enum dc_action_kind kind = run->action->kind;
+    bool of_hidden =
+        kind == DC_ACT_BIND_HIDDEN ? s->observed.hidden.awaits : s->observed.volume.foreign;
+    const json_t *claim = of_hidden ? s->hidden : s->copy_source;
+    const json_t *volume = of_hidden ? s->volume : s->copy_source_volume;
+
+    if (kind == DC_ACT_BIND_HIDDEN)
+        dc_new_volume_bind(claim, volume, run->out);
+    else if (kind == DC_ACT_FREE_VOLUME)
+        dc_volume_free(s->returned, run->out);
+    else
+        dc_volume_return(volume, claim, run->entry->uid, run->out);
+}
+
+/* --- The temporary snapshot --- */
+
+/*
+ * Adds entry `e` to the users of a new snapshot, if it is waiting for a snapshot of the same
+ * source with the same consistency requirement.
+ */
+static void invite_claim(const struct dc_action_run *run, struct dc_entry *e,
+                         struct dc_buf *members, unsigned *n)
+{
+    const struct dc_entry *own = run->entry;
+
+    if (e == own || *n == DC_CLONE_MEMBERS_MAX || !e->origin[0] ||
+        strcmp(e->origin, own->origin) != 0 || e->at_rest != own->at_rest ||
+        (e->snapshot.name[0] && strcmp(e->snapshot.name, own->snapshot.name) != 0))
+        return;
+    ++*n;
+    (void)dc_buf_adds(members, " "); /* The buffer remembers a failed allocation. */
+    (void)dc_buf_adds(members, e->uid);
+    dc_entry_take_snapshot(e, own->snapshot.name);
+    e->snapshot.promised_ms = run->view->now_ms;
+    e->snapshot.watched = true;
+}
+
+/*
+ * Returns the space-separated UIDs of the PVCs that will share a new snapshot, or NULL if out
+ * of memory. The caller frees the string.
+ */
+static char *gather_members(const struct dc_action_run *run)
+{
+    dc_autobuf struct dc_buf members = DC_BUF(MEMBERS_BYTES);
+    unsigned n = 1;
+
+    (void)dc_buf_adds(&members, run->entry->uid);
+    for (struct dc_entry *e = NULL; (e = dc_work_next(run->claims->work, run->reconciler, e));)
+        invite_claim(run, e, &members, &n);
+    return dc_buf_steal(&members);
+}
+
+/*
+ * Creates the VolumeSnapshot or its VolumeSnapshotContent. observe/snapshot.h explains the
+ * order.
+ */
+void dc_run_share_snapshot(struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    const struct dc_obs_origin *o = &s->observed.origin;
+    const json_t *first = s->snapshot ? s->snapshot : s->content;
+    struct dc_entry *e = run->entry;
+    const bool is_of_cache = dc_is_cache_snapshot(e->snapshot.name);
+    char name[DC_SHARED_SNAPSHOT_NAME_SIZE];
+    struct dc_err *err = &run->out->failure;
+    json_t *object = NULL;
+
+    if (s->snapshot && s->content) /* Both objects exist, so one of them must be terminating. */
+        return;
+    if (!first && !is_of_cache && !dc_shared_snapshot_is_named(e->snapshot.name, o->uid))
+        dc_entry_take_snapshot(e, dc_shared_snapshot_name(e->uid, o->uid, name));
+    e->snapshot.watched = e->snapshot.watched || !first;
+    dc_autofree char *members = first || is_of_cache ? NULL : gather_members(run);
+    const char *class = o->snapshot
+                            ? dc_json_str(s->origin_volume, "spec.volumeSnapshotClassName")
+                            : o->snapshot_class;
+    const struct dc_shared_snapshot_spec spec = {
+        .volumes_ns = run->view->config->volumes_ns,
+        .name = e->snapshot.name,
+        .members = is_of_cache ? ""
+                   : first     ? dc_json_annotation(first, DC_NOTE_FOR)
+                               : members,
+        .origin = s->origin,
+        .origin_volume = s->origin_volume,
+        .class = dc_view_get(run->view, DC_KUBE_SNAPSHOTCLASS, NULL, class),
+        .node = dc_clone_node(run->view, s->origin_volume, o->snapshot),
+        .snapshot = o->snapshot,
+    };
+    bool content = !s->content && (o->snapshot || s->snapshot);
+
+    if (!first || is_of_cache)
+        dc_note_asked_snapshot(e, s);
+    if ((content ? dc_shared_snapshot_make_content(&spec, dc_uid(s->snapshot), &object, err)
+                 : dc_shared_snapshot_make(&spec, &object, err)) == 0)
+        dc_create(run->out, content ? DC_KUBE_SNAPSHOTCONTENT : DC_KUBE_SNAPSHOT, object);
+}
+
+/* --- The PVC that a copy reads from --- */
+
+void dc_run_create_copy_source(struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    const struct dc_obs_origin *o = &s->observed.origin;
+    const struct dc_copy_source_spec spec = {
+        .volumes_ns = run->view->config->volumes_ns,
+        .uid = run->entry->uid,
+        .snapshot = run->entry->snapshot.name,
+        .origin = o->uid,
+        .class = s->observed.copy_source.class,
+        .provisioner =
+            dc_new_volume_at_risk(run->view, s->observed.copy_source.class) ? o->driver : NULL,
+        .node = dc_copy_source_node(run->view, &s->observed, run->action->node),
+        .read_only = o->lossy,
+        .block = o->block,
+        .bytes = o->bytes > 0 ? o->bytes : s->observed.claim.request_bytes,
+    };
+    const json_t *class = dc_view_get(run->view, DC_KUBE_STORAGECLASS, NULL, spec.class);
+    const bool has_keys = dc_class_has_tenant_keys(class);
+    const struct dc_proxy_request proxy = {.ns = has_keys ? o->ns : spec.volumes_ns,
+                                           .origin = has_keys ? s->origin : NULL,
+                                           .has_unique_name =
+                                               dc_class_names_storage_after_claim(class)};
+    json_t *claim = NULL;
+
+    if (dc_copy_source_make(&spec, &claim, &run->out->failure) == 0)
+        create_claim(run, claim, has_keys || proxy.has_unique_name ? &proxy : NULL);
+}
+
+void dc_run_create_second_volume(struct dc_action_run *run)
+{
+    const char *uid = run->entry->uid;
+    char claim[DC_SHARED_SNAPSHOT_NAME_SIZE];
+    const struct dc_second_volume_request request = {
+        .spec = {run->s->origin_volume, run->view->config->volumes_ns,
+                 dc_copy_source_name(uid, claim), DC_LABEL_CLAIM_UID, uid},
+        .volume = run->s->second_volume,
+        .user = run->s->claim};
+
+    (void)dc_launch_second_volume(run->view, &request, run->out, &run->out->failure);
+}
+
+/* --- Worker pods --- */
+
+/* Describes the worker pod to create. `*ret` may point into `source_claim`. */
+static void describe_worker(const struct dc_action_run *run,
+                            char source_claim[DC_DEVICE_CLONE_NAME_SIZE],
+                            struct dc_worker_spec *ret)
+{
+    const struct dc_observation *s = run->s;
+    const json_t *spec = dc_observation_source_spec(s);
+    const struct dc_device_clone_spec device = dc_device_clone_of_copy(run->view, s);
+    const char *claim = dc_device_clone_choose(&device, source_claim);
+
+    *ret = (struct dc_worker_spec){
+        .template = s->template,
+        .hidden = s->hidden,
+        .block = s->observed.volume.block,
+        .archive = dc_source_is_tree(spec) || dc_json_at(spec, "exact.file"),
+        .device_nodes = dc_json_text_is(spec, "deviceNodes", "create"),
+        .generation = run->action->generation,
+        .copied = s->copied,
+        .source_claim = claim[0] ? claim : NULL,
+        .replays = s->observed.hidden.replays ||
+                   dc_copy_source_is_temporary(s->copied, run->view->config->volumes_ns),
+        .two_pods = s->observed.hidden.route.writer == DC_WRITER_TWO_WORKERS,
+        .exports = s->worker != NULL,
+        .others = run->entry->last.others,
+        .failed_nodes = run->entry->replaced,
+    };
+    if (!dc_source_node_pulls(spec))
+        return;
+    /* Pull the image by the digest that was probed, or by its tag if there was no probe. */
+    dc_reference_runtime_name(dc_json_text_or_empty(spec, "registry.url"),
+                              dc_json_text_or_empty(s->used, "validator"), ret->image);
+    ret->architecture = dc_json_str(spec, "registry.platform.architecture");
+    /*
+     * An image that was not probed must run as a container, because its labels are then visible
+     * only in the container's environment.
+     */
+    ret->mounts_image = dc_json_text_or_empty(s->used, "validator")[0] &&
+                        dc_worker_mounts_images(run->view, s->template);
+}
+
+/* Creates one worker pod. If a copy needs two, the plan repeats the action. */
+void dc_run_create_worker(struct dc_action_run *run)
+{
+    char source_claim[DC_DEVICE_CLONE_NAME_SIZE];
+    enum dc_launch_step step = DC_LAUNCH_NONE;
+    struct dc_outcome *out = run->out;
+    struct dc_worker_spec spec;
+
+    if (run->step == DC_STEP_NONE)
+        run->entry->last.others = dc_worker_share_take(run->claims, run->entry);
+    else
+        step =
+            run->step == DC_STEP_AUTHORITY ? DC_LAUNCH_READ_AUTHORITY : DC_LAUNCH_CREATE_SECRET;
+    describe_worker(run, source_claim, &spec);
+    step = dc_launch_worker(run->view, &spec, step, out, &out->failure);
+    if (step == DC_LAUNCH_READ_AUTHORITY)
+        out->step = DC_STEP_AUTHORITY;
+    if (step == DC_LAUNCH_CREATE_SECRET) {
+        out->step = DC_STEP_CERTIFICATE;
+        out->tolerant = true;
+    }
+}

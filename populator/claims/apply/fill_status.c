@@ -1,0 +1,515 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/apply/fill_status.c - watches the fills of each agent, and stores their status in the
+ * PVCs' entries.
+ *
+ * A broken stream does not fail a fill, because StartFill finds the fill again. The attempt
+ * counts as failed only if the agent has restarted and no longer knows the fill.
+ */
+#include "claims/apply/fill_status.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/time/clock.h"
+#include "rpc/fill_error.h"
+#include "shared/agent_client/error_json.h"
+
+/* --- Status reports --- */
+
+/* The interval over which the transfer rate is measured. */
+#define RATE_MS 2000u
+
+static void measure_rate(struct dc_fill_findings *f, uint64_t now_ms)
+{
+    uint64_t passed = now_ms - f->rate_ms;
+
+    if (f->rate_ms == 0 || f->durable_bytes < f->rate_bytes) {
+        f->rate_ms = now_ms;
+        f->rate_bytes = f->durable_bytes;
+    } else if (passed >= RATE_MS) {
+        f->rate = (f->durable_bytes - f->rate_bytes) * 1000 / passed;
+        f->rate_ms = now_ms;
+        f->rate_bytes = f->durable_bytes;
+    }
+}
+
+static void reset_rate(struct dc_fill_findings *f)
+{
+    f->rate = f->rate_ms = 0;
+}
+
+/*
+ * Adds the progress since the last report to the metrics. A fill's first report is skipped,
+ * because an earlier controller may have counted it.
+ */
+static void count_progress(struct dc_claims *c, const struct dc_fill_findings *f,
+                           const Decant__V1alpha1__FillStatus *status)
+{
+    uint64_t pulled = status->pulled_bytes, durable = status->durable_bytes;
+
+    if (f->state != DC_FILL_RUNNING)
+        return;
+    dc_claims_metrics_bytes(c->metrics, pulled - DC_MIN(pulled, f->pulled_bytes),
+                            durable - DC_MIN(durable, f->durable_bytes));
+    if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED)
+        dc_claims_metrics_fill_time(c->metrics, dc_clock_ms() - f->begun_ms);
+}
+
+static void take_failure(struct dc_fill_findings *f, const Decant__V1alpha1__FillError *error)
+{
+    const char *reason = error && error->reason[0] ? error->reason : "FillFailed";
+    const char *message = error && error->message[0] ? error->message : "no reason was given";
+    struct dc_err err = {0};
+
+    if (error)
+        dc_fill_error_read(error, &err);
+    f->cause = dc_cause_of(&err);
+    (void)snprintf(f->reason, sizeof f->reason, "%s", reason);
+    (void)dc_text_set(&f->message, message);
+    (void)dc_text_set(&f->refused_by, error ? error->refused_by : "");
+    f->retryable = error && error->retryable;
+    f->volume_missing = error && error->volume_missing;
+    f->at_ms = dc_clock_ms();
+}
+
+static enum dc_volume_use volume_use(const Decant__V1alpha1__UploadState *u)
+{
+    switch ((int)(u ? u->volume : DECANT__V1ALPHA1__VOLUME_USE__IN_USE)) {
+    case DECANT__V1ALPHA1__VOLUME_USE__UNUSED:
+        return DC_USE_IDLE;
+    case DECANT__V1ALPHA1__VOLUME_USE__NOT_YET:
+        return DC_USE_NOT_YET;
+    case DECANT__V1ALPHA1__VOLUME_USE__WANTED:
+        return DC_USE_WANTS;
+    default:
+        return DC_USE_WRITES;
+    }
+}
+
+static void take_upload(struct dc_fill_findings *f, const Decant__V1alpha1__UploadState *u)
+{
+    f->use = volume_use(u);
+    f->upload_ready = u != NULL;
+    f->upload_empty = u && u->offset == 0;
+    (void)dc_text_set(&f->upload_problem, u && u->problem ? u->problem->message : "");
+}
+
+static void take_success(struct dc_claims *c, struct dc_entry *e,
+                         const Decant__V1alpha1__FillStatus *status)
+{
+    static const struct dc_err again = {.kind = DC_UNAVAILABLE, .msg = "out of memory"};
+    struct dc_fill_findings *f = &e->fill;
+
+    if (!dc_text_set(&f->digest, status->digest) || !dc_text_set(&f->labels, status->labels) ||
+        !dc_text_set(&f->content_sum, status->content_sum) ||
+        !dc_text_set(&f->message, status->content ? status->content->left_out : "")) {
+        dc_fill_trouble(e, &again); /* This makes the plan ask the agent again. */
+        return;
+    }
+    if (f->state != DC_FILL_SUCCEEDED)
+        dc_claims_metrics_fill(c->metrics, "OK");
+    (void)snprintf(f->format, sizeof f->format, "%s", status->format);
+    f->state = DC_FILL_SUCCEEDED;
+}
+
+void dc_fill_on_status(struct dc_claims *c, struct dc_entry *e,
+                       const Decant__V1alpha1__FillStatus *status)
+{
+    struct dc_fill_findings *f = &e->fill;
+
+    if (status->generation != f->generation || strcmp(status->fill_id, f->hidden_uid) != 0)
+        return;         /* The report belongs to an earlier attempt. */
+    f->unheard = false; /* The agent knows the fill, even if its initial list lacked it. */
+    if (f->state == DC_FILL_CANCELLED || status->change < f->change)
+        return;
+    f->change = status->change;
+    count_progress(c, f, status);
+    f->lost = 0;
+    f->total_bytes = status->image_bytes;
+    f->durable_bytes = status->durable_bytes;
+    f->total_files = status->total_files;
+    f->written_files = status->written_files;
+    f->unverified_files = status->unverified_files;
+    f->served_bytes = status->total_bytes;
+    f->pulled_bytes = status->pulled_bytes;
+    f->verified_bytes = status->verified_bytes;
+    take_upload(f, status->upload);
+    (void)dc_text_set(&f->download_waits, status->download_waits);
+    f->waits_for = (enum dc_fill_wait)status->waits_for; /* Both enums have the same values. */
+    dc_fill_take_checkpoint(f, status->checkpoint);
+    measure_rate(f, dc_clock_ms());
+    if (f->download_waits) /* No report may follow for a long time. */
+        reset_rate(f);
+    if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED) {
+        take_success(c, e, status);
+    } else if (status->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED) {
+        if (f->state != DC_FILL_FAILED) {
+            take_failure(f, status->error);
+            dc_claims_metrics_fill(c->metrics, f->reason);
+        }
+        if (status->starts_over)
+            dc_fill_drop_checkpoint(f);
+        f->state = DC_FILL_FAILED;
+        reset_rate(f);
+    } else {
+        f->state = DC_FILL_RUNNING;
+    }
+    dc_wake_claim(c, e->uid);
+}
+
+static bool is_contact(enum dc_err_kind kind)
+{
+    return kind == DC_REMOTE || kind == DC_UNAVAILABLE || kind == DC_TIMEOUT ||
+           kind == DC_CANCELLED;
+}
+
+void dc_fill_trouble(struct dc_entry *e, const struct dc_err *err)
+{
+    struct dc_fill_findings *f = &e->fill;
+
+    f->at_ms = dc_clock_ms();
+    reset_rate(f);
+    (void)dc_text_set(&f->message, err->msg);
+    if (is_contact(err->kind)) {
+        f->state = DC_FILL_UNKNOWN;
+        f->lost++;
+        return;
+    }
+    f->state = DC_FILL_FAILED;
+    f->retryable = dc_call_passes(err->kind);
+    f->cause = dc_cause_of(err);
+    if (f->retryable)
+        f->cause.remedy = DC_REMEDY_RETRY;
+    (void)snprintf(f->reason, sizeof f->reason, "%s", dc_err_reason(err->kind));
+}
+
+/* Marks a running fill as failed, because its agent has restarted and forgotten it. */
+static void note_restart(struct dc_claims *c, struct dc_entry *e)
+{
+    struct dc_fill_findings *f = &e->fill;
+
+    if (f->state != DC_FILL_RUNNING)
+        return;
+    f->state = DC_FILL_FAILED;
+    f->retryable = true;
+    f->cause = (struct dc_cause){0};
+    f->at_ms = dc_clock_ms();
+    reset_rate(f);
+    (void)snprintf(f->reason, sizeof f->reason, "AgentRestarted");
+    (void)dc_text_set(&f->message, "the decant-node agent was restarted during the transfer, "
+                                   "which resumes where it stopped");
+    dc_wake_claim(c, e->uid);
+}
+
+/* --- Streams --- */
+
+/* The polling interval and the timeout for agents that lack WatchFills. */
+#define POLL_MS  500u
+#define REPLY_MS 10000u
+/* How long a stream without subscribers stays open. */
+#define IDLE_MS 30000u
+
+struct dc_fill_stream {
+    struct dc_claims *claims;
+    char address[64], worker[DC_UID_SIZE]; /* `worker` is "" for a node agent. */
+    int port;
+    struct dc_agent_call *call; /* The running call, or NULL. */
+    bool polls;                 /* The agent lacks WatchFills, and is polled. */
+    bool listed;                /* The current poll has received a response. */
+    struct dc_loop_timer timer; /* Starts the next poll, or closes an idle stream. */
+    struct dc_entry *first;     /* The list of subscribed entries. */
+    struct dc_fill_stream *next;
+};
+
+static void open_stream(struct dc_fill_stream *s);
+
+static struct dc_loop *get_loop(const struct dc_fill_stream *s)
+{
+    return dc_work_runtime(s->claims->work)->loop;
+}
+
+static struct dc_agent_pod pod_of(const struct dc_fill_stream *s)
+{
+    return (struct dc_agent_pod){
+        .address = s->address, .port = s->port, .hidden_uid = s->worker[0] ? s->worker : NULL};
+}
+
+static void stream_free(struct dc_fill_stream *s)
+{
+    struct dc_fill_stream **at = &s->claims->fill_streams;
+
+    while (*at != s)
+        at = &(*at)->next;
+    *at = s->next;
+    if (s->call)
+        (void)dc_agent_cancel(s->call);
+    dc_loop_timer_disarm(get_loop(s), &s->timer);
+    free(s);
+}
+
+void dc_fill_stream_leave(struct dc_entry *e)
+{
+    struct dc_fill_findings *f = &e->fill;
+    struct dc_fill_stream *s = f->stream;
+
+    if (!s)
+        return;
+    *(f->stream_prev ? &f->stream_prev->fill.stream_next : &s->first) = f->stream_next;
+    if (f->stream_next)
+        f->stream_next->fill.stream_prev = f->stream_prev;
+    f->stream = NULL;
+    f->stream_next = f->stream_prev = NULL;
+    if (!s->first)
+        dc_loop_timer_arm(get_loop(s), &s->timer, IDLE_MS);
+}
+
+/* Handles a fill that its agent no longer knows. */
+static void forget_fill(struct dc_claims *c, struct dc_entry *e)
+{
+    dc_fill_stream_leave(e);
+    note_restart(c, e);
+}
+
+static struct dc_entry *find_entry(const struct dc_fill_stream *s, const char *fill_id)
+{
+    DC_AUTO(dc_view_close) struct dc_view view = dc_work_view(s->claims->work);
+    struct dc_entry *e =
+        dc_find_claim(s->claims, dc_json_label(dc_view_by_uid(&view, DC_KUBE_PVC, fill_id),
+                                               DC_LABEL_CLAIM_UID));
+
+    /*
+     * Check the stream too: the agent that serves the source of a copy reports the same fill
+     * ID.
+     */
+    return e && e->fill.stream == s && strcmp(e->fill.hidden_uid, fill_id) == 0 ? e : NULL;
+}
+
+static void take_statuses(const struct dc_fill_stream *s,
+                          Decant__V1alpha1__FillStatus *const *fills, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        struct dc_entry *e = find_entry(s, fills[i]->fill_id);
+
+        /* Ignore a polled list that may be older than the response to StartFill. */
+        if (!e || (s->polls && !e->fill.unheard))
+            continue;
+        e->fill.unheard = false;
+        dc_fill_on_status(s->claims, e, fills[i]);
+        if (e->fill.state != DC_FILL_RUNNING && !e->fill.starting)
+            dc_fill_stream_leave(e);
+    }
+}
+
+/*
+ * After a complete list, fails the running fills that the agent did not mention. Fills that are
+ * still starting are skipped, because the list may be older than their StartFill.
+ */
+static void check_unheard(const struct dc_fill_stream *s)
+{
+    for (struct dc_entry *e = s->first, *next; e; e = next) {
+        next = e->fill.stream_next;
+        if (e->fill.unheard && e->fill.state == DC_FILL_RUNNING)
+            forget_fill(s->claims, e);
+    }
+}
+
+static void on_update(void *arg, const ProtobufCMessage *msg)
+{
+    const Decant__V1alpha1__FillsUpdate *u = (const Decant__V1alpha1__FillsUpdate *)msg;
+    const struct dc_fill_stream *s = arg;
+
+    take_statuses(s, u->fills, u->n_fills);
+    for (size_t i = 0; i < u->n_gone; i++) {
+        struct dc_entry *e = find_entry(s, u->gone[i]->fill_id);
+
+        if (e && u->gone[i]->generation >= e->fill.generation)
+            forget_fill(s->claims, e);
+    }
+    if (u->complete)
+        check_unheard(s);
+}
+
+static void on_list(void *arg, const ProtobufCMessage *msg)
+{
+    const Decant__V1alpha1__ListFillsResponse *r =
+        (const Decant__V1alpha1__ListFillsResponse *)msg;
+    struct dc_fill_stream *s = arg;
+
+    s->listed = true;
+    take_statuses(s, r->fills, r->n_fills);
+    check_unheard(s);
+}
+
+/* --- The gRPC call --- */
+
+static void trouble_all(struct dc_fill_stream *s, const struct dc_err *err)
+{
+    static const struct dc_err ended = {.kind = DC_UNAVAILABLE, .msg = "the stream has ended"};
+
+    while (s->first) {
+        struct dc_entry *e = s->first;
+
+        dc_fill_stream_leave(e);
+        if (e->fill.state != DC_FILL_RUNNING)
+            continue;
+        dc_fill_trouble(e, err->kind == DC_OK ? &ended : err);
+        dc_wake_claim(s->claims, e->uid);
+    }
+}
+
+static void on_done(void *arg, const struct dc_err *err)
+{
+    struct dc_fill_stream *s = arg;
+
+    s->call = NULL;
+    if (!s->polls && err->kind == DC_UNSUPPORTED) {
+        s->polls = true;
+        open_stream(s);
+        return;
+    }
+    if (s->polls && s->listed) {
+        dc_loop_timer_arm(get_loop(s), &s->timer, POLL_MS);
+        return;
+    }
+    trouble_all(s, err);
+    stream_free(s); /* The next fill tries WatchFills again. */
+}
+
+static int start_call(struct dc_fill_stream *s, struct dc_err *err)
+{
+    Decant__V1alpha1__WatchFillsRequest all = DECANT__V1ALPHA1__WATCH_FILLS_REQUEST__INIT;
+    Decant__V1alpha1__ListFillsRequest list = DECANT__V1ALPHA1__LIST_FILLS_REQUEST__INIT;
+    const struct dc_agent_events events = {.message = s->polls ? on_list : on_update,
+                                           .done = on_done,
+                                           .arg = s,
+                                           .stream = !s->polls};
+    const struct dc_agent_pod pod = pod_of(s);
+
+    s->listed = false;
+    for (struct dc_entry *e = s->first; e; e = e->fill.stream_next)
+        e->fill.unheard = true;
+    return s->polls ? dc_agents_call(s->claims->agents, &pod, "ListFills", &list.base, REPLY_MS,
+                                     &events, &s->call, err)
+                    : dc_agents_call(s->claims->agents, &pod, "WatchFills", &all.base, 0,
+                                     &events, &s->call, err);
+}
+
+static void open_stream(struct dc_fill_stream *s)
+{
+    struct dc_err err = {0};
+
+    if (start_call(s, &err) == 0)
+        return;
+    err.kind = DC_UNAVAILABLE; /* Treat every error as temporary. */
+    trouble_all(s, &err);
+    stream_free(s);
+}
+
+static void on_time(struct dc_loop_timer *t)
+{
+    struct dc_fill_stream *s = dc_container_of(t, struct dc_fill_stream, timer);
+
+    if (!s->first)
+        stream_free(s);
+    else if (!s->call)
+        open_stream(s);
+}
+
+/* --- For the reconciler --- */
+
+static bool is_of(const struct dc_fill_stream *s, const struct dc_agent_pod *pod)
+{
+    return s->port == pod->port && strcmp(s->address, pod->address) == 0 &&
+           strcmp(s->worker, pod->hidden_uid ? pod->hidden_uid : "") == 0;
+}
+
+static struct dc_fill_stream *stream_new(struct dc_claims *c, const struct dc_agent_pod *pod)
+{
+    struct dc_fill_stream *s = calloc(1, sizeof *s);
+
+    if (!s)
+        return NULL;
+    s->claims = c;
+    s->port = pod->port;
+    s->timer.fire = on_time;
+    (void)snprintf(s->address, sizeof s->address, "%s", pod->address);
+    (void)snprintf(s->worker, sizeof s->worker, "%s", pod->hidden_uid ? pod->hidden_uid : "");
+    s->next = c->fill_streams;
+    c->fill_streams = s;
+    return s;
+}
+
+static void add_entry(struct dc_fill_stream *s, struct dc_entry *e)
+{
+    struct dc_fill_findings *f = &e->fill;
+
+    f->stream = s;
+    f->unheard = false;
+    f->stream_prev = NULL;
+    f->stream_next = s->first;
+    if (f->stream_next)
+        f->stream_next->fill.stream_prev = e;
+    s->first = e;
+}
+
+bool dc_fill_stream_join(struct dc_claims *c, struct dc_entry *e,
+                         const struct dc_agent_pod *pod)
+{
+    struct dc_fill_stream *s = c->fill_streams;
+
+    while (s && !is_of(s, pod))
+        s = s->next;
+    if (s && e->fill.stream == s)
+        return true;
+    if (!s)
+        s = stream_new(c, pod);
+    if (!s)
+        return false;
+    dc_fill_stream_leave(e);
+    if (!s->first) /* Cancel the idle timeout. */
+        dc_loop_timer_disarm(get_loop(s), &s->timer);
+    add_entry(s, e);
+    return true;
+}
+
+void dc_fill_stream_open(struct dc_entry *e)
+{
+    struct dc_fill_stream *s = e->fill.stream;
+
+    if (s && !s->call && !s->timer.armed)
+        open_stream(s);
+}
+
+void dc_fill_streams_free(struct dc_claims *c)
+{
+    while (c->fill_streams)
+        stream_free(c->fill_streams);
+}
+
+void dc_fill_begin(struct dc_entry *e, const char *hidden_uid, int64_t generation)
+{
+    struct dc_fill_findings *f = &e->fill;
+
+    if (strcmp(f->hidden_uid, hidden_uid) == 0 && f->generation == generation)
+        return;
+    dc_fill_stream_leave(e);
+    dc_fill_renew(f, hidden_uid, generation);
+    f->begun_ms = dc_clock_ms();
+}
+
+void dc_fill_started(struct dc_entry *e, const struct dc_err *err)
+{
+    static const struct dc_err ended = {.kind = DC_UNAVAILABLE, .msg = "the stream has ended"};
+    struct dc_fill_findings *f = &e->fill;
+
+    f->starting = false;
+    if (err->kind != DC_OK)
+        dc_fill_trouble(e, err);
+    else if (f->state == DC_FILL_RUNNING && !f->stream)
+        dc_fill_trouble(e, &ended);
+    if (f->state != DC_FILL_RUNNING)
+        dc_fill_stream_leave(e);
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+/* claims/apply/zeroing.c - applies a StorageClass's settings for zeros to an attempt. */
+#include "claims/apply/zeroing.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "runtime/storage/storage_class.h"
+#include "shared/volumes/class_traits.h"
+
+#define SAMPLE_MS 5000u
+#define MINUTE_MS 60000u
+
+static bool is_blank(const struct dc_observation *s)
+{
+    return dc_json_at(s->used, "spec.blank") != NULL;
+}
+
+/*
+ * A PV that existed before may contain anybody's data. Preallocation has to write every block.
+ */
+static bool can_exempt_tail(const struct dc_observation *s)
+{
+    return s->observed.claim.block && !s->observed.hidden.reuses_volume &&
+           !dc_json_annotation(s->volume, DC_NOTE_BOUND_BY_CONTROLLER) &&
+           !dc_json_bool(dc_observation_source_spec(s), "preallocation");
+}
+
+/*
+ * Only the first try can rely on a new volume reading as zeros. A StartFill without a response
+ * may have begun writing, so its repetition relies on the zeros only if it must write the same
+ * bytes.
+ *
+ * The space beyond the image stays exempt in later tries, unless an earlier one may have
+ * written a larger image.
+ */
+struct dc_zeroing dc_take_zeroing(const struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    const bool is_unwritten = strcmp(run->entry->unwritten, dc_uid(s->hidden)) == 0;
+    const char *validator = dc_json_text_or_empty(s->used, "validator");
+    /* Two versions can have the same Last-Modified date. */
+    const bool is_date = strstr(validator, " GMT");
+    const bool is_constant = s->copied || is_blank(s);
+    const bool has_clean_tail = is_unwritten || is_constant || validator[0];
+
+    if ((!validator[0] || is_date) && !is_constant)
+        run->entry->unwritten[0] = '\0';
+    return (struct dc_zeroing){
+        .reads_as_zeros = is_unwritten && dc_volume_is_zeroed(s->volume, s->class),
+        .tail_is_exempt =
+            has_clean_tail && dc_class_exempts_tail(s->class) && can_exempt_tail(s),
+    };
+}
+
+/*
+ * Estimates the total time for zeroing the space after the image. Returns 0 if it is unknown.
+ */
+static uint64_t estimate_zeroing_ms(struct dc_fill_findings *f, uint64_t capacity,
+                                    uint64_t now_ms)
+{
+    if (f->tail.since_ms == 0) {
+        f->tail.since_ms = now_ms;
+        f->tail.from_bytes = f->durable_bytes;
+    }
+    const uint64_t passed_ms = now_ms - f->tail.since_ms;
+
+    if (passed_ms < SAMPLE_MS || f->durable_bytes <= f->tail.from_bytes ||
+        f->durable_bytes >= capacity)
+        return 0;
+    const uint64_t bytes_per_ms = (f->durable_bytes - f->tail.from_bytes) / passed_ms + 1;
+
+    return (capacity - f->tail.from_bytes) / bytes_per_ms;
+}
+
+void dc_report_slow_zeroing(const struct dc_action_run *run)
+{
+    const struct dc_observation *s = run->s;
+    struct dc_fill_findings *f = &run->entry->fill;
+
+    if (s->observed.fill.state != DC_FILL_RUNNING || f->tail.is_reported ||
+        f->total_bytes == 0 || (f->durable_bytes <= f->total_bytes && !is_blank(s)) ||
+        !can_exempt_tail(s))
+        return;
+    const uint64_t ms =
+        estimate_zeroing_ms(f, s->observed.volume.capacity_bytes, run->view->now_ms);
+    const uint64_t minutes = (ms + MINUTE_MS - 1) / MINUTE_MS;
+
+    if (minutes <= 1)
+        return;
+    f->tail.is_reported = true;
+    if (!s->class || dc_class_exempts_tail(s->class))
+        dc_add_event(run->out, DC_KUBE_NORMAL, "SlowZeroing",
+                     "zeroing the rest of the volume takes about %" PRIu64 " minutes", minutes);
+    else
+        dc_add_event(run->out, DC_KUBE_NORMAL, "SlowZeroing",
+                     "zeroing the rest of the volume takes about %" PRIu64 " minutes. If new "
+                     "volumes never contain other users' data, an administrator can skip this "
+                     "for future PVCs: " DC_EXEMPT_TAIL_COMMAND,
+                     minutes, dc_name(s->class));
+}

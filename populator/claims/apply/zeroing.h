@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/apply/zeroing.h - which zeros a fill of a Block volume may skip, and how long the rest
+ * takes.
+ */
+#pragma once
+#include "claims/apply/apply.h"
+
+struct dc_zeroing {
+    bool reads_as_zeros; /* No zeros need to be written. */
+    bool tail_is_exempt; /* The space beyond the image need not be zeroed. */
+};
+
+/*
+ * Returns which zeros the fill may skip. Call it once for each StartFill with a volume, because
+ * the volume may count as written afterwards.
+ */
+struct dc_zeroing dc_take_zeroing(const struct dc_action_run *run);
+
+/* Adds one event for each attempt in which zeroing beyond the image takes over a minute. */
+void dc_report_slow_zeroing(const struct dc_action_run *run);

@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/*
- * claims/front_classes.h - maintains a front class for each StorageClass without a CSI driver.
- * A front class has no provisioner, so its PVCs wait for Decant.
- */
-#pragma once
-#include "runtime/frame/reconciler.h"
-
-extern const struct dc_reconciler dc_front_reconciler;

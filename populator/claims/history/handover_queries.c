@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/history/handover_queries.c - calls FindHandovers, and judges when enough agents have
+ * answered.
+ */
+#include "claims/history/handover_queries.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "decant/log.h"
+
+#define QUESTIONS "handover questions"
+#define ANSWERS   "handover answers"
+
+#define BATCH 1000u
+/* How long to collect queries into a batch. A new leader has many at once. */
+#define GATHER_MS 20u
+#define CALL_MS   10000u
+
+struct witness {
+    bool is_agent;
+    struct dc_agent_progress progress;
+    uint64_t retry_ms, turn_ms;
+    char node[DC_LABEL_SIZE];
+};
+
+static void count_answers(struct dc_claims *c)
+{
+    struct dc_witnesses *all = &c->witnesses;
+
+    all->answers = DC_NO_AGENTS;
+    for (const struct witness *w = NULL;
+         (w = dc_work_next(c->work, &dc_witness_reconciler, w));) {
+        if (!w->is_agent)
+            continue;
+        if (w->progress.answered < all->answers.by_all)
+            (void)snprintf(all->slowest_node, sizeof all->slowest_node, "%s", w->node);
+        dc_add_agent_answers(&all->answers, &w->progress);
+    }
+    all->is_counted = true;
+}
+
+static const json_t *get_question(struct dc_claims *c, struct dc_view *view, const char *key)
+{
+    struct dc_witnesses *all = &c->witnesses;
+
+    if (!json_object_get(all->keys, key)) {
+        view->incomplete |=
+            !dc_json_put(all->keys, key,
+                         json_pack("{sI sI}", "number", (json_int_t)++all->last_number, "asked",
+                                   (json_int_t)view->now_ms));
+        if (!all->batch_timer.armed)
+            dc_loop_timer_arm(dc_work_runtime(c->work)->loop, &all->batch_timer, GATHER_MS);
+    }
+    return json_object_get(all->keys, key);
+}
+
+void dc_wake_witnesses(struct dc_loop_timer *timer)
+{
+    struct dc_claims *c = dc_container_of(timer, struct dc_claims, witnesses.batch_timer);
+
+    dc_wake_topic(c->work, QUESTIONS);
+}
+
+struct dc_testimony dc_ask_witnesses(struct dc_claims *c, struct dc_view *view, const char *key,
+                                     const json_t *writer)
+{
+    const struct dc_witnesses *all = &c->witnesses;
+    const json_t *question = get_question(c, view, key);
+    const struct witness *own = dc_work_state(c->work, &dc_witness_reconciler, dc_uid(writer));
+    struct dc_testimony t = {.handover = json_object_get(question, "handover"),
+                             .asked_ms = (uint64_t)dc_json_int(question, "asked")};
+    const struct dc_history_query query = {
+        .is_trusted = json_is_true(question),
+        .number = (uint64_t)dc_json_int(question, "number"),
+        .waited_ms = view->now_ms - t.asked_ms,
+        .has_handover = t.handover != NULL,
+        .writer = own ? &own->progress : NULL,
+    };
+
+    if (!query.is_trusted) {
+        if (!all->is_counted)
+            count_answers(c);
+        dc_view_follow(view, key);
+    }
+    t.verdict = dc_judge_history(&all->answers, &query);
+    t.silent_agent = own && t.verdict.awaits_writer ? own->node : all->slowest_node;
+    if (t.verdict.history == DC_HISTORY_PENDING)
+        dc_view_follow(view, ANSWERS);
+    return t;
+}
+
+void dc_trust_key(struct dc_claims *c, const char *key)
+{
+    /* If this fails, the agents are simply queried. */
+    (void)dc_json_put(c->witnesses.keys, key, json_true());
+}
+
+void dc_forget_key(struct dc_claims *c, const char *key)
+{
+    (void)json_object_del(c->witnesses.keys, key);
+}
+
+/* --- One agent --- */
+
+static bool store_handover(struct dc_claims *c, const Decant__V1alpha1__Handover *h)
+{
+    json_t *question = json_object_get(c->witnesses.keys, h->key);
+    const char *earlier = dc_json_str(json_object_get(question, "handover"), "claim_uid");
+    /*
+     * If agents have recorded different PVCs for one key, it is unknown which PVC got the
+     * volume.
+     */
+    const bool is_disputed = earlier && strcmp(earlier, h->claim_uid) != 0;
+
+    dc_wake_topic(c->work, h->key);
+    return !json_is_object(question) ||
+           dc_json_put(question, "handover",
+                       json_pack("{ss ss ss ss}", "volume_uid", h->volume_uid, "claim_uid",
+                                 is_disputed ? "" : h->claim_uid, "claim", h->claim, "digest",
+                                 h->digest));
+}
+
+static void take_answer(struct dc_view *view, struct witness *w)
+{
+    const struct dc_agent_answer *answer = dc_agent_answer(view);
+    const Decant__V1alpha1__FindHandoversResponse *reply =
+        answer ? (const void *)answer->reply : NULL;
+    bool has_reply = reply != NULL;
+
+    for (size_t i = 0; reply && i < reply->n_handovers; i++)
+        has_reply &= store_handover(view->context, reply->handovers[i]);
+    if (dc_apply_query_result(&w->progress, has_reply,
+                              answer ? answer->err.kind : DC_CANCELLED))
+        return;
+    if (answer && w->progress.failures == 1)
+        dc_log_err(DC_LOG_WARN, "control",
+                   "an agent did not report which volumes have gone to users", &answer->err,
+                   (const struct dc_field[]){{"node", w->node}, {NULL, NULL}});
+    w->retry_ms = view->now_ms + dc_plan_backoff_ms(w->progress.failures, view->jitter);
+}
+
+/* jansson keeps the keys in the order of their insertion, which is that of their numbers. */
+static void ask_agent(struct dc_view *view, struct witness *w, const struct dc_agent_pod *agent,
+                      struct dc_outcome *out)
+{
+    Decant__V1alpha1__FindHandoversRequest req = DECANT__V1ALPHA1__FIND_HANDOVERS_REQUEST__INIT;
+    const struct dc_claims *c = view->context;
+    uint64_t last = 0;
+    char *keys[BATCH];
+    const char *key;
+    json_t *question;
+
+    req.keys = keys;
+    json_object_foreach (c->witnesses.keys, key, question) {
+        const uint64_t number = (uint64_t)dc_json_int(question, "number");
+
+        if (number > w->progress.answered && req.n_keys < BATCH) {
+            keys[req.n_keys++] = (char *)(uintptr_t)key;
+            last = number;
+        }
+    }
+    if (req.n_keys == 0)
+        return;
+    if (view->now_ms < w->retry_ms) {
+        dc_wake_in(out, w->retry_ms - view->now_ms);
+    } else if (dc_agents_take_turn(c->agents, view, &w->turn_ms, out)) {
+        w->progress.asked = last;
+        dc_call_agent(out, c->agents, agent, "FindHandovers", &req.base, CALL_MS);
+    }
+}
+
+static void reconcile_witness(struct dc_view *view, const json_t *pod, void *state,
+                              struct dc_outcome *out)
+{
+    struct dc_claims *c = view->context;
+    struct witness *w = state;
+    struct dc_agent_pod agent;
+
+    out->finished = true;
+    dc_view_follow(view, QUESTIONS);
+    (void)snprintf(w->node, sizeof w->node, "%s", dc_json_text_or_empty(pod, "spec.nodeName"));
+    w->is_agent = w->node[0] && dc_is_agent(view, pod);
+    w->progress.is_ready = w->is_agent && dc_agent_pod_ready(pod, &agent);
+    c->witnesses.is_counted = false;
+    if (w->progress.asked > w->progress.answered) {
+        const uint64_t before = c->witnesses.answers.by_reachable;
+
+        take_answer(view, w);
+        count_answers(c);
+        if (c->witnesses.answers.by_reachable != before)
+            dc_wake_topic(c->work, ANSWERS);
+    }
+    if (w->progress.is_ready)
+        ask_agent(view, w, &agent, out);
+    else /* Query the agent without a back-off when it becomes ready again. */
+        w->retry_ms = w->progress.failures = 0;
+}
+
+static void clear_witness(void *context, void *state)
+{
+    (void)state;
+    ((struct dc_claims *)context)->witnesses.is_counted = false;
+}
+
+const struct dc_reconciler dc_witness_reconciler = {
+    .kind = DC_KUBE_POD,
+    .selects = dc_may_be_agent,
+    .state_size = sizeof(struct witness),
+    .clear = clear_witness,
+    .reconcile = reconcile_witness,
+};

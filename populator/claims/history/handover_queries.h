@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/history/handover_queries.h - asks all agents which handovers they have recorded. See
+ * claims/history/handovers.h.
+ *
+ * Each key that is asked about gets the next number, and each agent works through the numbers
+ * in batches. An agent that appears later is asked too.
+ */
+#pragma once
+#include "claims/context.h"
+
+/* This reconciler must be listed before those that call dc_ask_witnesses(). */
+extern const struct dc_reconciler dc_witness_reconciler;
+
+/* The callback of `batch_timer` in struct dc_witnesses, which sends the pending queries. */
+void dc_wake_witnesses(struct dc_loop_timer *timer);
+
+struct dc_testimony {
+    struct dc_history_verdict verdict;
+    const json_t *handover; /* The fields of the message Handover, or NULL. */
+    uint64_t asked_ms;
+    const char *silent_agent;
+};
+
+/*
+ * Queries the agents about `key`, and returns their answers so far. If `writer` is a ready
+ * agent's pod, its answer is awaited without a timeout.
+ */
+struct dc_testimony dc_ask_witnesses(struct dc_claims *c, struct dc_view *view, const char *key,
+                                     const json_t *writer);
+
+/* This process has followed the key's volume from the start, so no agent is asked. */
+void dc_trust_key(struct dc_claims *c, const char *key);
+void dc_forget_key(struct dc_claims *c, const char *key);

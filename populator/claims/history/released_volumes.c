@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/history/released_volumes.c - deletes retained PVs that nobody has used, and counts the
+ * PVs that are kept.
+ */
+#include "claims/history/released_volumes.h"
+
+#include <string.h>
+
+#include "claims/history/handover_queries.h"
+#include "runtime/process/runtime.h"
+#include "runtime/storage/destroy.h"
+#include "runtime/storage/private_storage.h"
+#include "shared/volumes/class_traits.h"
+#include "shared/volumes/device_clone.h"
+
+static bool is_named(const json_t *volume, const char *prefix)
+{
+    return strncmp(dc_json_text_or_empty(volume, "spec.claimRef.name"), prefix,
+                   strlen(prefix)) == 0;
+}
+
+/* Only the controller creates PVCs in its namespace, and these two kinds never go to a user. */
+static bool is_scratch_volume(const json_t *volume)
+{
+    return is_named(volume, DC_COPY_SOURCE_NAME_PREFIX) ||
+           is_named(volume, DC_DEVICE_CLONE_PREFIX);
+}
+
+/*
+ * Selects scratch volumes, and PVs that arrived after their temporary PVC had gone. Each of
+ * these annotations shows that the PV was not new, or that somebody has decided about it
+ * already.
+ */
+static bool select_volume(const struct dc_runtime_config *config, const json_t *volume)
+{
+    static const char *const excluding[] = {DC_NOTE_KEPT, DC_NOTE_RECLAIM_POLICY,
+                                            DC_NOTE_POPULATED, DC_NOTE_BOUND_BY_CONTROLLER,
+                                            NULL};
+    enum dc_kept_reason reason;
+
+    if (!dc_volume_is_kept(volume, config->volumes_ns, &reason) ||
+        reason != DC_KEPT_MAYBE_SHARED)
+        return false;
+    for (const char *const *key = excluding; *key; key++)
+        if (dc_json_annotation(volume, *key))
+            return false;
+    return dc_json_annotation(volume, DC_NOTE_PROVISIONED_BY) &&
+           (is_scratch_volume(volume) || is_named(volume, DC_HIDDEN_CLAIM_NAME_PREFIX));
+}
+
+static bool is_private(struct dc_view *view, const json_t *volume)
+{
+    const json_t *class = dc_class_of(view, volume);
+
+    /*
+     * Older releases gave all attempts one name, so the user's volume may have this directory.
+     */
+    if (dc_class_names_storage_after_claim(class) && !is_scratch_volume(volume))
+        return false;
+    return dc_volume_is_private(
+        volume, class,
+        dc_driver_has_private_volumes(view, dc_json_text_or_empty(volume, "spec.csi.driver")));
+}
+
+static void reconcile_volume(struct dc_view *view, const json_t *volume, void *state,
+                             struct dc_outcome *out)
+{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch patch = dc_kube_patch();
+    const char *holder = dc_json_text_or_empty(volume, "spec.claimRef.uid");
+
+    struct dc_volume_facts facts = {.uid = dc_uid(volume),
+                                    .holder = DC_HOLDER_DELETED,
+                                    .history = DC_HISTORY_UNUSED,
+                                    .storage = DC_STORAGE_PRIVATE};
+
+    (void)state;
+    out->finished = true;
+    if (!is_private(view, volume))
+        return;
+    if (!is_scratch_volume(volume)) {
+        const struct dc_testimony t = dc_ask_witnesses(view->context, view, holder, NULL);
+
+        if (t.handover)
+            dc_keep_volume(out, volume, DC_KEPT_MAYBE_USED,
+                           dc_json_text_or_empty(t.handover, "claim"));
+        out->finished = t.verdict.history != DC_HISTORY_PENDING;
+        facts.history = t.verdict.history;
+    }
+    dc_kube_patch_test_identity(&patch, volume, true);
+    dc_save_reclaim_policy(&patch, volume);
+    if (!dc_allow_deletion(&patch, volume, dc_judge_volume(&facts)))
+        return;
+    dc_forget_key(view->context, holder);
+    dc_patch(out, DC_KUBE_PV, volume, &patch);
+}
+
+const struct dc_reconciler dc_released_volume_reconciler = {
+    .kind = DC_KUBE_PV,
+    .selects = select_volume,
+    .reconcile = reconcile_volume,
+};
+
+static void add_released_key(const json_t *volume, struct dc_keys *ret)
+{
+    if (dc_json_text_is(volume, "status.phase", "Released") && dc_volume_is_retained(volume))
+        dc_keys_add(ret, NULL, "Released");
+}
+
+void dc_count_kept_volumes(struct dc_view *view, size_t counts[DC_KEPT_VOLUME_REASONS])
+{
+    static const struct dc_index released = {DC_KUBE_PV, add_released_key};
+    const json_t *volumes = dc_view_find(view, &released, NULL, "Released"), *volume;
+    enum dc_kept_reason reason;
+    size_t i;
+
+    json_array_foreach (volumes, i, volume)
+        if (dc_volume_is_kept(volume, view->config->volumes_ns, &reason))
+            counts[reason]++;
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/history/used_spares.c - keeps the volume of a used spare, and tells the cache which
+ * are unused.
+ */
+#include "claims/history/used_spares.h"
+
+#include "claims/history/handover_queries.h"
+#include "claims/history/handovers.h"
+#include "runtime/storage/destroy.h"
+#include "shared/volumes/new_pv_binding.h"
+
+#define POLL_MS         1000u
+#define ABSENCE_POLL_MS 10000u
+
+/* Whether the PVC that had the spare before etcd was restored is taking it again. */
+static bool is_reclaimed(struct dc_view *view, const json_t *spare, const json_t *handover)
+{
+    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    const json_t *hidden =
+        dc_view_get(view, DC_KUBE_PVC, view->config->volumes_ns,
+                    dc_hidden_claim_name(dc_json_text_or_empty(handover, "claim_uid"), name));
+
+    return dc_cache_label_is(hidden, DC_LABEL_SPARE, dc_uid(spare));
+}
+
+static void withdraw_clearance(void *context, void *state)
+{
+    const struct dc_claims *c = context;
+
+    (void)json_object_del(dc_work_runtime(c->work)->unused_spares, dc_work_key(state));
+}
+
+/* Tells the cache whether it may use the spare. A short wait for the agents is not reported. */
+static void publish_clearance(struct dc_view *view, const json_t *spare,
+                              enum dc_history history, uint64_t asked_ms,
+                              struct dc_outcome *out)
+{
+    const struct dc_claims *c = view->context;
+    const bool is_pending = history == DC_HISTORY_PENDING;
+
+    if (history != DC_HISTORY_UNUSED)
+        dc_wake_in(out, is_pending ? POLL_MS : ABSENCE_POLL_MS);
+    if (!is_pending || view->now_ms - asked_ms >= POLL_MS)
+        out->incomplete |= !dc_json_put(dc_work_runtime(c->work)->unused_spares, dc_uid(spare),
+                                        json_boolean(history == DC_HISTORY_UNUSED));
+}
+
+static void reconcile_spare(struct dc_view *view, const json_t *spare, void *state,
+                            struct dc_outcome *out)
+{
+    struct dc_claims *c = view->context;
+    const json_t *volume = dc_new_volume_find(view, spare);
+
+    out->finished = true;
+    withdraw_clearance(c, state);
+    if (!volume)
+        return;
+    const struct dc_testimony t = dc_ask_witnesses(c, view, dc_uid(spare), NULL);
+    const enum dc_history history = dc_judge_spare_history(
+        t.verdict, dc_json_annotation(spare, DC_NOTE_ETCD_RESTORED) != NULL);
+
+    if (history != DC_HISTORY_GIVEN_TO_OTHER)
+        publish_clearance(view, spare, history, t.asked_ms, out);
+    else if (is_reclaimed(view, spare, t.handover))
+        return;
+    else if (!dc_json_annotation(volume, DC_NOTE_KEPT))
+        dc_keep_volume(out, volume, DC_KEPT_MAYBE_USED,
+                       dc_json_text_or_empty(t.handover, "claim"));
+    else if (!dc_json_is_deleting(spare))
+        dc_destroy_claim(out, spare, volume, (struct dc_permit){0});
+}
+
+static bool select_spare(const struct dc_runtime_config *config, const json_t *claim)
+{
+    return dc_cache_role_of(claim, config->volumes_ns) == DC_CACHE_SPARE;
+}
+
+const struct dc_reconciler dc_used_spare_reconciler = {
+    .kind = DC_KUBE_PVC,
+    .selects = select_spare,
+    .clear = withdraw_clearance,
+    .reconcile = reconcile_spare,
+};

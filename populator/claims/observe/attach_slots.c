@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+/* observe/attach_slots.c - limits how many volumes Decant attaches to a node. */
+#include "observe/attach_slots.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "shared/volumes/node_selection.h"
+
+#define FAILED_TRIES 5u
+
+static bool wants_slot(const struct dc_observation *s)
+{
+    const struct dc_observed *o = &s->observed;
+
+    if (!o->claim.exists || o->claim.deleting || o->hidden.phase != DC_HIDDEN_CLAIM_BOUND ||
+        o->hidden.populated[0] || o->hidden.failed_reason[0])
+        return false;
+    if (o->hidden.route.writer == DC_WRITER_DRIVER)
+        return o->attachment.awaits_copy;
+    return o->hidden.sends || !dc_upload_is(s);
+}
+
+/*
+ * Adds up the attach limits of all nodes that can reach the PV, since the scheduler may put a
+ * worker pod on any of them. Returns the first node's name as the pool's key.
+ */
+static const char *count_pool(struct dc_view *view, const json_t *volume, const char *driver,
+                              struct dc_attach_slots *ret)
+{
+    const json_t *nodes = dc_view_all(view, DC_KUBE_NODE), *node;
+    const char *first = "";
+    size_t i;
+
+    json_array_foreach (nodes, i, node) {
+        if (!dc_volume_fits_node(volume, node))
+            continue;
+        ret->limit += dc_count_attach_slots(view, driver, dc_name(node)).limit;
+        if (!first[0] || strcmp(dc_name(node), first) < 0)
+            first = dc_name(node);
+    }
+    return first;
+}
+
+/*
+ * A fill can keep failing for days, and must not count against the slots of healthy fills
+ * meanwhile.
+ */
+static bool is_failing(const struct dc_observed *o)
+{
+    return o->idle >= FAILED_TRIES || o->secrets.state == DC_SECRETS_MISSING ||
+           (o->attachment.exists && o->attachment.error[0]) ||
+           (o->worker.state == DC_WORKER_WAITS && o->worker.reason[0]);
+}
+
+void dc_observe_slots(const struct dc_view *view, struct dc_observation *s)
+{
+    struct dc_observed *o = &s->observed;
+    struct dc_node_tally *tally = &s->observer->slots;
+    const bool is_pooled = dc_writer_is_pod(o->hidden.route.writer);
+    const bool has_slot = o->attachment.exists || s->worker;
+    char reserved[256];
+
+    (void)snprintf(reserved, sizeof reserved, "%s", dc_tally_node(tally, o->claim.uid));
+    dc_tally_remove(tally, o->claim.uid);
+    if (!o->attachment.needed || !(has_slot || wants_slot(s)))
+        return;
+
+    const char *driver = dc_json_text_or_empty(s->volume, "spec.csi.driver"),
+               *place = o->hidden.node;
+    const char *scope = is_pooled ? "pool" : "node";
+    const uint64_t all = dc_tally_group(scope, "", driver),
+                   failing = dc_tally_group(scope, "failing", driver);
+    const struct dc_tally_groups groups = {{all, is_failing(o) ? failing : 0}};
+
+    if (reserved[0] && (is_pooled || strcmp(reserved, place) == 0)) {
+        dc_tally_put(tally, o->claim.uid, reserved, &groups);
+        return;
+    }
+    DC_AUTO(dc_view_close) struct dc_view quiet = dc_quiet_view(view);
+    struct dc_attach_slots slots = {0};
+
+    if (is_pooled)
+        place = count_pool(&quiet, s->volume, driver, &slots);
+    else
+        slots = dc_count_attach_slots(&quiet, driver, place);
+
+    const size_t ours = DC_MAX((size_t)dc_tally_count(tally, all, place), slots.used_by_us);
+    /*
+     * Failing fills are not counted as ours, except that one fill always is, so that the node's
+     * last slot stays free.
+     */
+    const size_t excused =
+        ours > 0 ? DC_MIN((size_t)dc_tally_count(tally, failing, place), ours - 1) : 0;
+
+    o->attachment.is_queued =
+        !has_slot && !dc_plan_grants_slot(&o->claim, slots.limit, ours - excused,
+                                          slots.used - slots.used_by_us + excused);
+    if (!o->attachment.is_queued)
+        dc_tally_put(tally, o->claim.uid, place, &groups);
+}

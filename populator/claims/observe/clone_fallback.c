@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * observe/clone_fallback.c - collects the facts for plan/plan_clone_fallback.c.
+ *
+ * Refusals and timers are kept only in memory. A restarted controller continues with the
+ * existing temporary PVC, or tries the driver again if there is none.
+ */
+#include "observe/clone_fallback.h"
+
+#include <string.h>
+
+#include "base/crypto/hash.h"
+#include "base/num.h"
+#include "runtime/storage/drivers.h"
+#include "shared/agent_client/pod_lookup.h"
+#include "shared/volumes/new_pv_binding.h"
+#include "shared/volumes/scratch_class.h"
+
+/* --- Waiting for the driver --- */
+
+/* Tracks the start of a wait. The timer restarts at the first failure. */
+static void time_wait(struct dc_fallback_findings *f, const json_t *object, const char *step,
+                      struct dc_observed *o)
+{
+    struct dc_obs_driver_wait *w = &o->driver_wait;
+    uint64_t awaited = dc_hash_add_field(dc_hash_text(step), dc_uid(object));
+
+    if (awaited != f->awaited || (w->failures > 0 && !f->failed)) {
+        f->awaited = awaited;
+        f->since_ms = o->now_ms;
+        f->failed = w->failures > 0;
+    }
+    w->waits = true;
+    w->since_ms = f->since_ms;
+}
+
+/*
+ * Observes a wait for a PVC. `reason` is the Event reason with which the CSI sidecar reports
+ * failures.
+ */
+static void wait_for_claim(struct dc_view *view, struct dc_entry *e, const json_t *claim,
+                           const char *reason, struct dc_observed *o)
+{
+    o->driver_wait.failures = dc_count_problems(view, claim, reason);
+    o->driver_wait.problem = dc_latest_problem(view, claim);
+    if (o->proxy.failures > 0) {
+        o->driver_wait.failures = o->proxy.failures;
+        o->driver_wait.problem = o->proxy.problem;
+    }
+    time_wait(&e->fallback, claim, reason, o);
+}
+
+static bool is_temporary_awaited(const struct dc_obs_copy_source *t)
+{
+    return t->exists && !t->ready && !t->deleting && !t->made && !t->volume[0] &&
+           !t->second_volume_of[0];
+}
+
+static void observe_wait(struct dc_view *view, struct dc_entry *e, struct dc_observation *s)
+{
+    struct dc_observed *o = &s->observed;
+    const struct dc_obs_shared_snapshot *h = &o->shared_snapshot;
+    struct dc_obs_driver_wait *w = &o->driver_wait;
+
+    if (s->hidden && o->hidden.strategy != DC_STRATEGY_CSI)
+        return;
+    if (s->hidden && o->hidden.phase == DC_HIDDEN_CLAIM_BOUND) {
+        wait_for_claim(view, e, s->hidden, "VolumeResizeFailed", o);
+    } else if (s->hidden && !s->volume) {
+        w->slow = dc_driver_traits(o->class.provisioner)->restores_slowly;
+        wait_for_claim(view, e, s->hidden, "ProvisioningFailed", o);
+    } else if (!s->hidden && h->exists && !h->ready) {
+        w->slow = h->working;
+        w->failures = h->error[0] != '\0';
+        w->problem = h->error;
+        time_wait(&e->fallback, s->snapshot, "snapshot", o);
+    } else if (!s->hidden && is_temporary_awaited(&o->copy_source)) {
+        w->slow = dc_driver_traits(o->origin.driver)->restores_slowly;
+        wait_for_claim(view, e, s->copy_source, "ProvisioningFailed", o);
+    }
+}
+
+/* --- The StorageClass of a scratch volume --- */
+
+/*
+ * Some drivers restore a snapshot only into its own pool. If the source's StorageClass is
+ * unknown or unusable, try each usable class in turn, and finally the first one again.
+ */
+static void observe_class(struct dc_view *view, const struct dc_fallback_findings *f,
+                          const json_t *source_claim, struct dc_observation *s)
+{
+    struct dc_obs_copy_source *t = &s->observed.copy_source;
+    const struct dc_scratch_source source = {
+        .driver = s->observed.origin.driver,
+        .volume =
+            dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(source_claim, "spec.volumeName")),
+        .target_class = dc_text(s->observed.claim.class_name),
+        .is_snapshot = s->observed.origin.snapshot,
+    };
+    const json_t *classes = dc_scratch_classes(view, &source);
+    const size_t n = json_array_size(classes);
+
+    if (is_temporary_awaited(t))
+        t->class = dc_json_text_or_empty(s->copy_source, "spec.storageClassName");
+    else
+        t->class =
+            dc_name(json_array_get(classes, f->classes_tried < n ? f->classes_tried : 0));
+    t->other_class = n > 1 && f->classes_tried < n &&
+                     !dc_json_text_is(source_claim, "spec.storageClassName", t->class);
+}
+
+void dc_observe_fallback(struct dc_view *view, struct dc_entry *e, const json_t *source_claim,
+                         struct dc_observation *s)
+{
+    struct dc_obs_origin *o = &s->observed.origin;
+
+    s->observed.driver_wait = (struct dc_obs_driver_wait){.problem = ""};
+    if (!o->clone)
+        return;
+    o->same_class = dc_json_text_is(source_claim, "spec.storageClassName",
+                                    dc_text(s->observed.claim.class_name));
+    o->refused = e->fallback.refused;
+    if (o->refused == DC_REFUSED_NOTHING && dc_driver_traits(o->driver)->restores_same_size)
+        o->refused = DC_REFUSED_SIZE;
+    if (o->refused == DC_REFUSED_SIZE && o->bytes == 0)
+        o->refused = DC_REFUSED_NOTHING;
+    if (o->driver[0])
+        observe_class(view, &e->fallback, source_claim, s);
+    observe_wait(view, e, s);
+    if (!s->observed.driver_wait.waits)
+        e->fallback.awaited = 0;
+}
+
+bool dc_note_fallback(struct dc_entry *e, const struct dc_observation *s,
+                      const struct dc_action *a)
+{
+    struct dc_fallback_findings *f = &e->fallback;
+    const char *uid = dc_uid(s->copy_source);
+
+    if (a->next_class && strcmp(uid, dc_text(f->counted_uid)) != 0) {
+        f->classes_tried++;
+        (void)dc_text_set(&f->counted_uid, uid);
+    }
+    if (a->refused <= f->refused)
+        return false;
+    f->refused = a->refused;
+    return true;
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * observe/clone_grants.h - checks the permission to clone from another namespace, which comes
+ * from a ReferenceGrant or a DataVolume.
+ *
+ * With deploy/cdi/admission.yaml, the API server checks that the creator of a DataVolume may
+ * clone its source. That replaces a grant if the check has certainly happened:
+ *
+ *   - The Clone's name contains the DataVolume's UID, both have the same source, and the
+ *     DataVolume's spec has never changed.
+ *   - The policy and its binding have a spec that we ship, and only upgrades have changed them.
+ *   - Both are older than the DataVolume by more than API servers need to load them.
+ *
+ * These checks use only fields that users cannot set: UIDs, generations and creation times.
+ */
+#pragma once
+#include "runtime/frame/view.h"
+
+#define DC_CLONE_POLICY_NAME "decant-datavolumes"
+
+/* A Clone, and the PVC or VolumeSnapshot that it wants to read. */
+struct dc_clone_wish {
+    const char *ns, *clone; /* The namespace and name of the Clone. */
+    const char *origin_ns, *origin;
+    bool snapshot;
+};
+
+/*
+ * Returns the object that permits a clone across namespaces: the oldest matching
+ * ReferenceGrant, or the DataVolume. Returns NULL if there is none. The optional `*ret_lacks`
+ * then gets static advice on how a DataVolume can do without a grant, or "".
+ */
+const json_t *dc_clone_permit(struct dc_view *view, const struct dc_clone_wish *wish,
+                              const char **ret_lacks);
+
+/*
+ * Whether the admission policy, or its binding, is exactly as Decant installs or upgrades it.
+ */
+bool dc_clone_policy_is_ours(const json_t *policy);
+bool dc_clone_binding_is_ours(const json_t *binding);
+
+/*
+ * Whether the ReferenceGrant (Gateway API v1beta1) lets PVCs or Clones in namespace `from` use
+ * the PVC or VolumeSnapshot `name`.
+ */
+bool dc_clone_grants(const json_t *grant, const char *from, bool snapshot, const char *name);

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * plan/plan_upload_wait.c - in worker mode, avoids running a pod for an upload that has not
+ * started.
+ *
+ * An agent waits for the client. When the client connects, a new generation starts a worker
+ * pod, and the agent's job is stopped so that the client moves to the pod. If the upload goes
+ * idle, an agent waits again and the pod is deleted.
+ *
+ * Any agent can wait, because it needs no volume. Its node is recorded on the temporary PVC
+ * first. If there is no agent, the volume is provisioned and the pod itself waits.
+ */
+#include "plan/steps.h"
+
+/* Waiting for an upload has no timeout. */
+bool plan_awaits_upload(const struct dc_observed *o, struct dc_action *a)
+{
+    const char *name = o->claim.source_name;
+
+    if (o->fill.rejected)
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "UploadRejected",
+                    "the data sent to Upload %s cannot be used: %s; waiting for another upload",
+                    name, o->fill.rejected);
+    else
+        plan_report(a, DC_PHASE_Filling, DC_EVENT_NORMAL, "WaitingForUpload",
+                    "waiting for data: send the image to status.url of Upload %s, with the "
+                    "token from the Secret in status.tokenSecret",
+                    name);
+    return plan_do(a, DC_ACT_REST);
+}
+
+/*
+ * Records a new generation in which the agent on `node` waits for the upload. With "", a worker
+ * pod waits.
+ */
+static bool wait_on(const struct dc_observed *o, const char *node, struct dc_action *a)
+{
+    a->from = node;
+    return plan_record(o->hidden.node, o->hidden.generation + 1, a);
+}
+
+static bool replace_agent(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_export *l = &o->export;
+
+    if (l->gone || l->down)
+        return wait_on(o, o->agents.any_node, a);
+    plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentLost",
+                "waiting for the decant-node agent on node %s, which will receive the upload: "
+                "it is not ready; %s",
+                l->node, plan_agent_advice(false));
+    return plan_do(a, DC_ACT_REST);
+}
+
+static bool start_waiting(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_fill *f = &o->fill;
+
+    if (f->lost > 0) {
+        plan_report(
+            a, DC_PHASE_Filling, DC_EVENT_WARNING, "AgentUnreachable",
+            "the decant-node agent on node %s does not answer; retrying automatically (%s)",
+            o->export.node, f->message);
+        if (plan_must_wait(o, f->at_ms, dc_plan_backoff_ms(f->lost, o->jitter), a))
+            return true;
+    }
+    a->later = true;
+    a->node = o->export.node;
+    a->generation = o->hidden.generation;
+    return plan_do(a, DC_ACT_START_FILL);
+}
+
+static bool create_pod(const struct dc_observed *o, struct dc_action *a)
+{
+    a->sends = true;
+    /* The agent holds the client until the pod takes over. */
+    return wait_on(o, o->export.node, a);
+}
+
+/* Starts a new generation after the waiting agent's job has ended, for example in a restart. */
+static bool wait_again(const struct dc_observed *o, struct dc_action *a)
+{
+    const struct dc_obs_fill *f = &o->fill;
+
+    if (f->use == DC_USE_WANTS)
+        return create_pod(o, a);
+    if (f->use != DC_USE_WRITES)
+        return wait_on(o, o->export.node, a);
+    plan_report(a, DC_PHASE_Filling, DC_EVENT_WARNING, f->reason,
+                "still waiting for the upload after this error: %s", f->message);
+    if (plan_must_wait(o, f->at_ms, dc_plan_backoff_ms(o->idle + 1, o->jitter), a))
+        return true;
+    return wait_on(o, o->export.node, a);
+}
+
+bool plan_await_sender(const struct dc_observed *o, struct dc_action *a)
+{
+    const char *any = o->agents.any_node;
+
+    if (!plan_same(o->claim.source_kind, "Upload") || o->hidden.sends)
+        return false;
+    if (!plan_set(o->export.node)) {
+        /* Do not switch to an agent if a worker pod may already have received data. */
+        if (o->worker.state != DC_WORKER_NONE || o->fill.state != DC_FILL_UNKNOWN ||
+            !plan_set(any)) {
+            if (!o->hidden.deferred)
+                return false;
+            return create_pod(o, a);
+        }
+        return wait_on(o, any, a);
+    }
+    if (!o->export.agent)
+        return replace_agent(o, a);
+    switch (o->fill.state) {
+    case DC_FILL_UNKNOWN:
+        return start_waiting(o, a);
+    case DC_FILL_FAILED:
+        return wait_again(o, a);
+    case DC_FILL_RUNNING:
+        break;
+    case DC_FILL_SUCCEEDED:
+    case DC_FILL_CANCELLED:
+        return wait_on(o, o->export.node, a);
+    }
+    if (o->fill.use == DC_USE_WANTS)
+        return create_pod(o, a);
+    (void)plan_awaits_upload(o, a);
+    (void)plan_drop_worker(o, a);
+    return true;
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * plan/volume_disposal.h - decides what happens to the PV of an abandoned attempt (I20).
+ *
+ * The decision uses only the temporary PVC with its recorded route, the PV, and the writer's
+ * report. It cannot depend on the user's PVC or on the StorageClass, which may be gone.
+ */
+#pragma once
+#include "plan/observed.h"
+
+enum dc_disposal {
+    /* The PV is retained, and marked as kept. */
+    DC_DISPOSE_KEEP,
+    /* The PV's own reclaim policy decides. */
+    DC_DISPOSE_BY_POLICY,
+    /* The volume is private and has never reached a user, so it is deleted despite Retain. */
+    DC_DISPOSE_DELETE,
+};
+
+struct dc_attempt {
+    const struct dc_obs_hidden_claim *hidden;
+    const struct dc_obs_volume *volume;
+    const struct dc_obs_fill *fill;
+    bool agent_was_replaced;
+    bool writer_is_lost;
+};
+
+static inline struct dc_attempt dc_attempt_of(const struct dc_observed *o)
+{
+    return (struct dc_attempt){&o->hidden, &o->volume, &o->fill, o->agents.replaced,
+                               o->writer.lost};
+}
+
+struct dc_permit dc_judge_attempt(struct dc_attempt attempt);
+enum dc_disposal dc_choose_disposal(struct dc_attempt attempt);
+
+/*
+ * Whether files in the volume may come from an earlier try whose record was lost with its pod
+ * or node. A writer cannot tell those from the files of others, but trying another volume can.
+ */
+bool dc_may_contain_own_files(struct dc_attempt attempt);

@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/* claims/proxies.h - the reconciler of the proxy PVCs that observe/proxy_claim.h describes. */
-#pragma once
-#include "runtime/frame/reconciler.h"
-
-extern const struct dc_reconciler dc_proxy_reconciler;

@@ -1,0 +1,479 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/sources/uploads.c - writes the status of an Upload and the Secret with its token.
+ * Field names: deploy/crds/uploads.yaml.
+ */
+#include "claims/sources/uploads.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/crypto/hash.h"
+#include "base/crypto/signed_token.h"
+#include "base/num.h"
+#include "base/text/secret_text.h"
+#include "decant/log.h"
+#include "observe/workers_and_agents.h"
+#include "runtime/frame/health.h"
+
+#define RETRY_MS  3000u
+#define FIRST_MS  1000u  /* The delay before reporting why an Upload is not ready. */
+#define GOING_MS  3000u  /* The delay before reporting a deleted PVC, in case more follow. */
+#define LATEST_MS 60000u /* The longest wait for a burst of deletions to end. */
+#define TURN_MS   50u    /* The interval between the reports of two deleted PVCs. */
+#define NAME_SIZE (DC_UID_SIZE + 8)
+
+enum step { STEP_NONE, STEP_PATCH_SECRET, STEP_CREATE_SECRET };
+
+/*
+ * Failed writes of the Secret before an error is reported. The runtime does not count these,
+ * because the entry sleeps between tries.
+ */
+#define FAILURES_MAX 3u
+
+/* Where the gateway must send an upload. */
+struct dc_upload_target {
+    bool pod; /* A worker pod receives the upload. */
+    /* An agent waits until a worker pod takes over, so the token must not specify a node. */
+    bool passing;
+    uint64_t capacity; /* The size of the volume in bytes. */
+    char node[256];    /* "" if no node has been chosen yet. */
+    /* The agent's address. "" for a worker pod, or if it is unknown. */
+    char agent[DC_AGENT_TARGET_SIZE];
+};
+
+/* The in-memory state of one Upload. */
+struct upload {
+    bool ready;             /* A writer is waiting for data, or receiving it. */
+    bool failed;            /* The PVC's fill has failed. */
+    char *reason, *message; /* NULL until a PVC has reported. */
+    char fill_id[DC_UID_SIZE];
+    struct dc_upload_target target;
+    unsigned moves; /* How often the target has changed. */
+
+    uint64_t due_ms;    /* The earliest time for the next write, or 0. */
+    bool ending;        /* Drop this entry after the last write. */
+    bool going;         /* The PVC was deleted. */
+    bool has_turn;      /* A time has been reserved for reporting the deletion. */
+    uint64_t latest_ms; /* When to stop waiting for other PVCs to be deleted. */
+
+    unsigned failures;   /* Consecutive failures to write the Secret. */
+    bool secret_missing; /* The Secret must be created instead of patched. */
+    /* The token in the Secret, and the token that is being written. */
+    struct token {
+        char fill_id[DC_UID_SIZE]; /* "" if there is no token. */
+        unsigned moves;
+        uint64_t trust;   /* The result of hash_trust(). */
+        int64_t renew_ms; /* Wall-clock time. */
+    } token, sent;
+};
+
+/* --- The desired status --- */
+
+static void set_condition(struct upload *u, bool ready, const char *reason, const char *message)
+{
+    u->ready = ready;
+    (void)dc_text_set(&u->reason, reason[0] ? reason : "Waiting");
+    (void)dc_text_set(&u->message, message);
+}
+
+/* Updates the target. The address of an agent that is temporarily not ready is kept. */
+static void set_target(struct upload *u, const struct dc_upload_target *p)
+{
+    bool there = strcmp(p->node, u->target.node) == 0 && p->pod == u->target.pod;
+
+    if (there && (!p->agent[0] || strcmp(p->agent, u->target.agent) == 0))
+        return;
+    u->target = *p;
+    u->moves++;
+}
+
+/*
+ * Estimates when a burst of deletions ends. Deleting the PVs takes about as long again as
+ * deleting the PVCs.
+ */
+static uint64_t all_gone_ms(const struct dc_claims *c)
+{
+    return c->uploads.gone_ms +
+           DC_MAX((uint64_t)GOING_MS, c->uploads.gone_ms - c->uploads.begun_ms);
+}
+
+static void withdraw_upload(struct dc_claims *c, struct upload *u, bool filled, uint64_t now_ms)
+{
+    if (filled) {
+        set_condition(u, false, "Filled",
+                      "the PVC is populated; a PVC accepts only one upload");
+        u->going = false;
+        u->due_ms = 0;
+        return;
+    }
+    set_condition(u, false, "NoClaim",
+                  "no PVC is waiting for this Upload: reference it in a PVC's dataSourceRef");
+    if (u->going)
+        return;
+    u->going = true;
+    u->has_turn = false;
+    u->due_ms = now_ms + GOING_MS;
+    u->latest_ms = now_ms + LATEST_MS;
+    if (now_ms > all_gone_ms(c))
+        c->uploads.begun_ms = now_ms;
+    c->uploads.gone_ms = now_ms;
+}
+
+void dc_upload_end(struct dc_claims *c, struct dc_entry *e, bool filled, uint64_t now_ms)
+{
+    struct upload *u =
+        e->upload_uid[0] ? dc_wake_or_add(c->work, &dc_upload_reconciler, e->upload_uid) : NULL;
+
+    e->upload_uid[0] = '\0';
+    if (!u)
+        return;
+    u->ending = true;
+    withdraw_upload(c, u, filled, now_ms);
+}
+
+/*
+ * Whether a client can upload now. That includes the time in which the volume or a worker pod
+ * is being set up or removed, because the waiting agent holds the upload meanwhile.
+ */
+static bool takes_upload(const struct dc_fill_findings *f, const struct dc_observed *o)
+{
+    const struct dc_obs_hidden_claim *p = &o->hidden;
+    bool known = f->upload_ready && strcmp(f->hidden_uid, p->uid) == 0;
+    bool runs = f->state == DC_FILL_RUNNING;
+
+    if (dc_writer_is_pod(p->route.writer) && p->sends && o->export.agent && !o->export.over)
+        return true;
+    return known && (f->use == DC_USE_WRITES ? runs && f->generation == p->generation
+                                             : runs || f->state == DC_FILL_FAILED);
+}
+
+static void find_target(struct dc_view *view, const struct dc_observation *s,
+                        struct dc_upload_target *ret)
+{
+    const struct dc_obs_hidden_claim *p = &s->observed.hidden;
+    const struct dc_obs_export *l = &s->observed.export;
+    bool taken = p->sends && s->observed.fill.state == DC_FILL_RUNNING;
+    bool passing = dc_writer_is_pod(p->route.writer) && l->node[0] && !taken;
+    struct dc_agent_pod pod;
+
+    /* A PV that has yet to be provisioned will have at least the requested size. */
+    *ret = (struct dc_upload_target){.capacity = s->volume ? s->observed.volume.capacity_bytes
+                                                           : s->observed.claim.request_bytes,
+                                     .pod = dc_writer_is_pod(p->route.writer) && !passing,
+                                     .passing = passing};
+    (void)snprintf(ret->node, sizeof ret->node, "%s",
+                   passing ? l->node : dc_get_writer_node(&s->observed));
+    if (ret->node[0] && !ret->pod && dc_agent_pod_on(view, s->bundle, ret->node, &pod))
+        dc_agent_target(&pod, ret->agent);
+}
+
+void dc_upload_report(struct dc_claims *c, struct dc_view *view, struct dc_entry *e,
+                      const struct dc_observation *s, const struct dc_report *report)
+{
+    const struct dc_observed *o = &s->observed;
+    bool filled = o->hidden.populated[0] || o->volume.populated;
+    struct dc_upload_target target;
+
+    if (filled || !o->claim.exists) {
+        dc_upload_end(c, e, filled, view->now_ms);
+        return;
+    }
+    if (!s->source || !dc_upload_is(s) || report->phase == DC_PHASE_NONE ||
+        o->source.refusal[0])
+        return;
+    struct upload *u = dc_wake_or_add(c->work, &dc_upload_reconciler, dc_uid(s->source));
+    if (!u)
+        return;
+    (void)snprintf(e->upload_uid, sizeof e->upload_uid, "%s", dc_uid(s->source));
+    u->ending = false;
+    if (o->claim.deleting) {
+        withdraw_upload(c, u, false, view->now_ms);
+        return;
+    }
+    bool takes = takes_upload(&e->fill, o), ready = takes && view->config->upload_url;
+    if (ready || u->ready)
+        u->due_ms = 0;
+    else if (u->going || u->due_ms == 0)
+        u->due_ms = view->now_ms + FIRST_MS;
+    u->going = false;
+    u->failed = report->phase == DC_PHASE_Failed;
+    find_target(view, s, &target);
+    set_target(u, &target);
+    if (ready)
+        (void)snprintf(u->fill_id, sizeof u->fill_id, "%s", o->hidden.uid);
+    if (takes && !ready)
+        set_condition(u, false, "NoGateway",
+                      "the controller does not know the address of decant-gateway: an "
+                      "administrator has to set "
+                      "--upload-url");
+    else
+        set_condition(u, ready, report->reason, report->message);
+}
+
+/*
+ * Closes an Upload that an earlier controller published, unless an unbound PVC still references
+ * it.
+ */
+static void recall_upload(struct dc_view *view, const json_t *upload, struct upload *u)
+{
+    const json_t *claims = dc_claims_of_source(view, DC_KUBE_UPLOAD, dc_namespace(upload),
+                                               dc_name(upload)),
+                 *claim;
+    size_t i;
+
+    json_array_foreach (claims, i, claim)
+        if (!dc_json_str(claim, "spec.volumeName"))
+            return;
+    u->ending = true;
+    withdraw_upload(view->context, u, json_array_size(claims) > 0, view->now_ms);
+}
+
+/* --- The Secret --- */
+
+static const char *get_secret_name(const json_t *upload, char ret[NAME_SIZE])
+{
+    (void)snprintf(ret, NAME_SIZE, "upload-%s", dc_uid(upload));
+    return ret;
+}
+
+static json_t *make_url(const struct dc_view *view, const json_t *upload)
+{
+    return json_sprintf("%s/v1/upload/%s/%s", view->config->upload_url, dc_namespace(upload),
+                        dc_name(upload));
+}
+
+/* Builds the token's Secret. Takes ownership of `data`. */
+static json_t *make_secret(const json_t *upload, const char *name, json_t *data)
+{
+    return json_pack("{ss ss s{ss ss s{ss ss} s[{ss ss ss ss}]} ss so}", "apiVersion", "v1",
+                     "kind", "Secret", "metadata", "name", name, "namespace",
+                     dc_namespace(upload), "labels", "app.kubernetes.io/managed-by",
+                     DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true", "ownerReferences", "apiVersion",
+                     DC_KUBE_GROUP "/v1alpha1", "kind", "Upload", "name", dc_name(upload),
+                     "uid", dc_uid(upload), "type", "Opaque", "stringData", data);
+}
+
+/* Creates a token, signed with the controller's TLS key, which the agents trust. */
+static int make_token(const struct dc_view *view, const json_t *upload, const struct upload *u,
+                      char **ret, struct dc_err *err)
+{
+    const struct dc_claims *c = view->context;
+    int64_t expires = view->wall_ms / 1000 + (int64_t)c->settings->token_s;
+    /* Without a node in the token, the gateway uses the Upload's status. */
+    bool passing = u->target.passing;
+    dc_autojson json_t *claims =
+        json_pack("{ss so ss ss* ss* sI sI}", "use", "upload", "upload",
+                  json_sprintf("%s/%s", dc_namespace(upload), dc_name(upload)), "fill",
+                  u->fill_id, "node", passing ? NULL : u->target.node, "agent",
+                  passing || !u->target.agent[0] ? NULL : u->target.agent, "expires",
+                  (json_int_t)expires, "capacity", (json_int_t)u->target.capacity);
+    dc_autofree char *text = claims ? dc_json_text(claims) : NULL;
+    const char *crt, *key;
+
+    if (!text)
+        return dc_fail(err, DC_NO_MEMORY, 0, "token");
+    if (view->config->tls_dir)
+        return dc_pass_make_from(view->config->tls_dir, text, ret, err);
+    if (!dc_certs_own(dc_work_runtime(c->work)->certs, &crt, &key))
+        return dc_fail(err, DC_UNAVAILABLE, 0, "this controller has no certificate yet");
+    return dc_pass_make(crt, key, text, ret, err);
+}
+
+/*
+ * Hashes the certificate that signs tokens and the gateway's CA, to detect a rotation of
+ * either.
+ */
+static uint64_t hash_trust(struct dc_view *view)
+{
+    const struct dc_claims *c = view->context;
+    const struct dc_certs *certs = dc_work_runtime(c->work)->certs;
+    const char *ca = dc_view_gateway_ca(view), *crt, *key;
+
+    if (!certs || !dc_certs_own(certs, &crt, &key))
+        return 0;
+    return dc_hash_text(crt) ^ dc_hash_text(ca ? ca : "");
+}
+
+static bool is_token_due(struct dc_view *view, const struct upload *u)
+{
+    if (!u->ready)
+        return u->token.fill_id[0];
+    return strcmp(u->token.fill_id, u->fill_id) != 0 || u->token.moves != u->moves ||
+           view->wall_ms >= u->token.renew_ms || u->token.trust != hash_trust(view);
+}
+
+/* Writes a new token to the Secret, or clears the token if the Upload is not ready. */
+static void write_secret(struct dc_view *view, const json_t *upload, struct upload *u,
+                         struct dc_outcome *out)
+{
+    const struct dc_claims *c = view->context;
+    const struct dc_certs *certs = dc_work_runtime(c->work)->certs;
+    DC_AUTO(dc_secret_free) char *token = NULL;
+    bool creates = u->secret_missing && u->ready;
+    char name[NAME_SIZE];
+    const struct dc_kube_request request = {
+        .verb = creates ? DC_KUBE_CREATE : DC_KUBE_MERGE_PATCH,
+        .ref = {DC_KUBE_SECRET, dc_namespace(upload),
+                creates ? NULL : get_secret_name(upload, name), NULL}};
+
+    if (u->ready && make_token(view, upload, u, &token, &out->failure) != 0)
+        return;
+    json_t *data = token
+                       ? json_pack("{ss so ss*}", "token", token, "url", make_url(view, upload),
+                                   "ca.crt", certs ? dc_certs_edge_ca(certs) : NULL)
+                       : json_pack("{ss}", "token", "");
+    u->sent = (struct token){.moves = u->moves,
+                             .trust = hash_trust(view),
+                             .renew_ms = view->wall_ms + (int64_t)c->settings->token_s * 500};
+    (void)snprintf(u->sent.fill_id, sizeof u->sent.fill_id, "%s", token ? u->fill_id : "");
+    out->step = creates ? STEP_CREATE_SECRET : STEP_PATCH_SECRET;
+    out->tolerant = true;
+    dc_add_request(out, &request, make_secret(upload, get_secret_name(upload, name), data));
+}
+
+/*
+ * Reports that the token cannot be stored. The PVC asks the user to upload, so the Upload must
+ * explain why that fails.
+ */
+static void report_refusal(const struct dc_view *view, const json_t *upload,
+                           const struct dc_err *why, struct dc_outcome *out)
+{
+    dc_autofree char *message = dc_asprintf("retrying automatically: %s", why->msg);
+
+    dc_set_condition(out, view, upload, "Ready", false, "TokenRefused", dc_text(message));
+    dc_add_event(out, DC_KUBE_WARNING, "TokenRefused", "%s", dc_text(message));
+}
+
+static void take_answer(const struct dc_view *view, const json_t *upload, struct upload *u,
+                        struct dc_outcome *out)
+{
+    const struct dc_answer *a = &view->answers[0];
+    const struct dc_field fields[] = {
+        {"upload", dc_name(upload)}, {"ns", dc_namespace(upload)}, {NULL, NULL}};
+
+    u->secret_missing = view->step == STEP_PATCH_SECRET && a->answer == DC_KUBE_NOT_FOUND;
+    if (a->answer == DC_KUBE_DONE || (u->secret_missing && !u->sent.fill_id[0])) {
+        u->token = u->sent;
+        u->failures = 0;
+    } else if (!u->secret_missing && a->answer != DC_KUBE_EXISTS) {
+        dc_log_err(DC_LOG_WARN, "control",
+                   "ignoring: an Upload could not be given its URL and token", &a->err, fields);
+        u->due_ms = view->now_ms + RETRY_MS;
+        if (!dc_is_refusal(view, a) && ++u->failures < FAILURES_MAX)
+            return;
+        if (u->ready && strcmp(u->token.fill_id, u->fill_id) != 0)
+            report_refusal(view, upload, &a->err, out);
+        if (u->ending) /* Give up clearing the token, which expires anyway. */
+            u->token.fill_id[0] = '\0';
+    }
+}
+
+/* --- The reconciler --- */
+
+static void write_status(const struct dc_view *view, const json_t *upload,
+                         const struct upload *u, struct dc_outcome *out)
+{
+    char name[NAME_SIZE];
+
+    dc_set_status(out, json_pack("{so* ss* ss ss sI}", "url",
+                                 u->ready ? make_url(view, upload) : NULL, "tokenSecret",
+                                 u->ready ? get_secret_name(upload, name) : NULL, "node",
+                                 u->target.node, "agent", u->target.agent, "capacity",
+                                 (json_int_t)u->target.capacity));
+    out->is_failing = u->failed;
+    dc_set_condition(out, view, upload, "Ready", u->ready, u->reason, dc_text(u->message));
+    (void)dc_json_put(json_array_get(json_object_get(out->status, "conditions"), 0),
+                      "observedGeneration",
+                      json_integer(dc_json_int(upload, "metadata.generation")));
+}
+
+/*
+ * Schedules the report of a deleted PVC. To spare the API server, reports wait for a burst of
+ * deletions to end, and are then spaced out.
+ */
+static void take_turn(struct dc_claims *c, struct upload *u, uint64_t now_ms)
+{
+    u->due_ms = DC_MIN(all_gone_ms(c), u->latest_ms);
+    if (now_ms < u->due_ms)
+        return;
+    u->has_turn = true;
+    u->due_ms = c->uploads.turn_ms = DC_MAX(c->uploads.turn_ms + TURN_MS, now_ms);
+}
+
+/*
+ * The Secret is written before the status, so the status never references a missing token, and
+ * a crash leaves no token behind.
+ */
+static void reconcile_upload(struct dc_view *view, const json_t *upload, void *state,
+                             struct dc_outcome *out)
+{
+    struct upload *u = state;
+
+    out->finished = true;
+    out->forget = !upload;
+    if (!upload)
+        return;
+    if (view->step)
+        take_answer(view, upload, u, out);
+    else if (!u->token.fill_id[0] && !u->sent.renew_ms &&
+             dc_json_str(upload, "status.tokenSecret"))
+        (void)snprintf(u->token.fill_id, sizeof u->token.fill_id, "unknown");
+    if (!u->reason)
+        recall_upload(view, upload, u);
+    if (!u->reason)
+        return;
+    if (u->going && !u->has_turn && view->now_ms >= u->due_ms)
+        take_turn(view->context, u, view->now_ms);
+    if (view->now_ms < u->due_ms) {
+        dc_wake_in(out, u->due_ms - view->now_ms);
+        return;
+    }
+    u->due_ms = 0;
+    if (is_token_due(view, u)) {
+        write_secret(view, upload, u, out);
+        return;
+    }
+    write_status(view, upload, u, out);
+    out->forget = u->ending;
+    if (u->ready)
+        dc_wake_in(out, (uint64_t)(u->token.renew_ms - view->wall_ms));
+}
+
+static bool has_token(const struct dc_runtime_config *config, const json_t *upload)
+{
+    (void)config;
+    return dc_json_str(upload, "status.tokenSecret");
+}
+
+static void clear_upload(void *context, void *state)
+{
+    struct upload *u = state;
+
+    (void)context;
+    free(u->reason);
+    free(u->message);
+}
+
+const struct dc_reconciler dc_upload_reconciler = {
+    .kind = DC_KUBE_UPLOAD,
+    .selects = has_token,
+    .outlives = true,
+    .state_size = sizeof(struct upload),
+    .clear = clear_upload,
+    .reconcile = reconcile_upload,
+};
+
+static bool has_stale_health(const struct dc_runtime_config *config, const json_t *upload)
+{
+    return !config->release && !has_token(config, upload) &&
+           dc_health_is_stale(DC_KUBE_UPLOAD, upload);
+}
+
+const struct dc_reconciler dc_upload_health_reconciler = {
+    .kind = DC_KUBE_UPLOAD,
+    .selects = has_stale_health,
+    .log_key = "upload",
+    .reconcile = dc_health_refresh,
+};

@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/status/wrong_api_group.h - warns about PVCs whose dataSourceRef has the wrong API
+ * group.
+ */
+#pragma once
+#include "runtime/frame/reconciler.h"
+
+extern const struct dc_reconciler dc_wrong_group_reconciler;

@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/upkeep/autoscaler_guards.c - creates and deletes the idle pods that keep autoscalers
+ * from removing busy nodes.
+ */
+#include "claims/upkeep/autoscaler_guards.h"
+
+#include <string.h>
+
+#include "base/num.h"
+#include "runtime/schedule/schedule.h"
+#include "runtime/sidecars.h"
+#include "shared/worker_pod/worker_pod.h"
+
+#define PREFIX      "guard-"
+#define ZONE_PREFIX PREFIX "zone-"
+/*
+ * The interval between checks. It also gives a new controller time to find the running fills.
+ */
+#define LOOK_MS 10000u
+/*
+ * The most guard pods to create or delete at once, so that requests for PVCs are not delayed.
+ */
+#define BATCH 16
+
+struct guards {
+    uint64_t look_ms; /* When the next check is due, or 0 if no PVC may need a guard. */
+};
+
+/* --- The pod --- */
+
+static json_t *make_container(const json_t *worker)
+{
+    /*  */
+    return json_pack("{ss ss* ss* s[ss] s{s{ss ss} s{ss ss}} s{sb sb s{s[s]}}}", "name",
+                     "guard", "image", dc_json_str(worker, "image"),            /*  */
+                     "imagePullPolicy", dc_json_str(worker, "imagePullPolicy"), /*  */
+                     "command", DC_WITNESS, "wait",                             /*  */
+                     "resources", "requests", "cpu", "0", "memory",
+                     "0",                                       /* Fits on a full node. */
+                     "limits", "cpu", "100m", "memory", "32Mi", /*  */
+                     "securityContext", "allowPrivilegeEscalation", 0, "readOnlyRootFilesystem",
+                     1, "capabilities", "drop", "ALL");
+}
+
+static json_t *make_spec(const json_t *worker, const char *node)
+{
+    return json_pack("{ss s[o] sO* ss* s[{ss}] sb sb si s{sb si s{ss}}}", "nodeName",
+                     node,                                                            /*  */
+                     "containers", make_container(dc_find_worker_container(worker)),  /*  */
+                     "imagePullSecrets", dc_json_at(worker, "imagePullSecrets"),      /*  */
+                     "serviceAccountName", dc_json_str(worker, "serviceAccountName"), /*  */
+                     "tolerations", "operator", "Exists", /* Tolerate every taint. */
+                     "automountServiceAccountToken", 0, "enableServiceLinks", 0, /*  */
+                     "terminationGracePeriodSeconds", 0,                         /*  */
+                     "securityContext", "runAsNonRoot", 1, "runAsUser", DC_WORKER_UID,
+                     "seccompProfile", "type", "RuntimeDefault");
+}
+
+/*
+ * Builds a guard pod. The Namespace is set as its controller, because `kubectl drain` refuses
+ * pods without one unless --force is given.
+ */
+static json_t *make_guard(const json_t *template, const json_t *home, const json_t *node)
+{
+    /*  */
+    dc_autojson json_t *metadata = json_pack(
+        "{ss+ ss s{ss ss} s{ss ss} s[{ss ss ss ss sb}]}", "name", PREFIX, dc_uid(node),
+        "namespace", dc_name(home),                                                     /*  */
+        "labels", "app.kubernetes.io/name", "decant-guard", DC_LABEL_NO_BACKUP, "true", /*  */
+        "annotations", "cluster-autoscaler.kubernetes.io/safe-to-evict", "false",
+        "karpenter.sh/do-not-disrupt", "true", /*  */
+        "ownerReferences", "apiVersion", "v1", "kind", "Namespace", "name", dc_name(home),
+        "uid", dc_uid(home), "controller", 1);
+
+    if (!dc_opt_out_of_meshes(metadata))
+        return NULL;
+    /* A cluster's policies may demand the labels that worker pods have. */
+    (void)json_object_update_missing(json_object_get(metadata, "labels"),
+                                     dc_json_at(template, "template.metadata.labels"));
+    return json_pack("{ss ss sO so}", "apiVersion", "v1", "kind", "Pod", "metadata", metadata,
+                     "spec", make_spec(dc_json_at(template, "template.spec"), dc_name(node)));
+}
+
+/* Builds a guard pod that is scheduled like a worker pod for this PV. */
+static json_t *make_zone_guard(const json_t *template, const json_t *home, const json_t *volume)
+{
+    dc_autojson json_t *pod = make_guard(template, home, volume);
+    json_t *spec = json_object_get(pod, "spec");
+
+    (void)json_object_del(spec, "nodeName");
+    (void)json_object_del(spec, "tolerations");
+    if (!dc_json_put(json_object_get(pod, "metadata"), "name",
+                     json_sprintf(ZONE_PREFIX "%s", dc_uid(volume))) ||
+        json_object_update_new(
+            spec, json_pack("{sO* sO* s{s{sO}}}", "tolerations",
+                            dc_json_at(template, "template.spec.tolerations"), "nodeSelector",
+                            dc_json_at(template, "template.spec.nodeSelector"), "affinity",
+                            "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution",
+                            dc_json_at(volume, "spec.nodeAffinity.required"))) != 0)
+        return NULL;
+    return dc_steal(pod);
+}
+
+/* --- Finding the nodes that need a guard pod --- */
+
+/* An upload that has not started does not count, because it could hold its node forever. */
+static bool is_writing(const struct dc_entry *e)
+{
+    return e->fill.state == DC_FILL_RUNNING && e->fill.use == DC_USE_WRITES &&
+           !(e->fill.upload_ready && e->fill.upload_empty);
+}
+
+static bool may_need_guard(const struct dc_entry *e)
+{
+    return is_writing(e) || e->holds_node_ms > 0 || e->awaits_zone;
+}
+
+/* Karpenter removes an empty node after 15 seconds, so its nodes cannot wait for guard_s. */
+static void add_busy_node(const struct dc_claims *c, struct dc_view *view, const char *name,
+                          int64_t age_s, json_t *places)
+{
+    const json_t *node = dc_view_get(view, DC_KUBE_NODE, NULL, name);
+
+    if (node && (age_s >= (int64_t)c->settings->guard_s ||
+                 dc_json_label(node, "karpenter.sh/nodepool")))
+        (void)json_object_set_new(places, name, json_null());
+}
+
+static void add_places(const struct dc_claims *c, struct dc_view *view,
+                       const struct dc_entry *e, json_t *places)
+{
+    const json_t *hidden = dc_view_by_uid(view, DC_KUBE_PVC, e->fill_id);
+    const json_t *volume =
+        dc_view_get(view, DC_KUBE_PV, NULL, dc_json_str(hidden, "spec.volumeName"));
+    /*
+     * Use the age of the temporary PVC, so that the guard pods survive a restart of the
+     * controller.
+     */
+    const int64_t age_s =
+        view->wall_ms / 1000 - dc_time_s(hidden, "metadata.creationTimestamp");
+
+    if (is_writing(e) && !e->worker.exists) {
+        add_busy_node(c, view, dc_json_annotation(hidden, DC_NOTE_NODE), age_s, places);
+        add_busy_node(c, view, dc_json_annotation(hidden, DC_NOTE_FROM), age_s, places);
+    }
+    if (e->holds_node_ms > 0)
+        add_busy_node(c, view,
+                      dc_json_annotation(dc_view_by_uid(view, DC_KUBE_PVC, e->uid),
+                                         DC_NOTE_SELECTED_NODE),
+                      (int64_t)(view->now_ms - e->holds_node_ms) / 1000, places);
+    if (e->awaits_zone && volume)
+        (void)json_object_set_new(places, dc_uid(volume), json_string(dc_name(volume)));
+}
+
+/*
+ * Adds the nodes (name: null) and PVs (UID: name) that need a guard pod to `places`. Returns
+ * false if no PVC needs one now or may need one soon.
+ */
+static bool find_places(const struct dc_claims *c, struct dc_view *view, json_t *places)
+{
+    bool any = false;
+
+    for (const struct dc_entry *e = NULL; (e = dc_work_next(c->work, c->reconciler, e));) {
+        if (!may_need_guard(e))
+            continue;
+        any = true;
+        add_places(c, view, e, places);
+    }
+    return any;
+}
+
+static const char *get_place(const json_t *guard)
+{
+    if (strncmp(dc_name(guard), ZONE_PREFIX, strlen(ZONE_PREFIX)) == 0)
+        return dc_name(guard) + strlen(ZONE_PREFIX);
+    return dc_json_text_or_empty(guard, "spec.nodeName");
+}
+
+static void create_guards(struct dc_view *view, json_t *places, struct dc_outcome *out)
+{
+    const json_t *home = dc_view_get(view, DC_KUBE_NAMESPACE, NULL, view->config->volumes_ns);
+    const json_t *template = dc_worker_template_for(view, NULL);
+    const char *name;
+    json_t *volume_name;
+
+    if (!home || !template)
+        return;
+    json_object_foreach (places, name, volume_name) {
+        const json_t *volume =
+            dc_view_get(view, DC_KUBE_PV, NULL, json_string_value(volume_name));
+        const json_t *node = dc_view_get(view, DC_KUBE_NODE, NULL, name);
+
+        if (volume && out->n_requests < BATCH)
+            dc_create(out, DC_KUBE_POD, make_zone_guard(template, home, volume));
+        /* Do not recreate the guard pod on a node that is being drained. */
+        if (node && !dc_json_bool(node, "spec.unschedulable") && out->n_requests < BATCH)
+            dc_create(out, DC_KUBE_POD, make_guard(template, home, node));
+    }
+}
+
+static void add_guard_key(const json_t *pod, struct dc_keys *ret)
+{
+    if (strncmp(dc_name(pod), PREFIX, strlen(PREFIX)) == 0)
+        dc_keys_add(ret, dc_namespace(pod), "");
+}
+
+static void reconcile_guards(struct dc_view *view, const json_t *object, void *state,
+                             struct dc_outcome *out)
+{
+    static const struct dc_index all = {DC_KUBE_POD, add_guard_key};
+    const json_t *guards = dc_view_find(view, &all, view->config->volumes_ns, ""), *guard;
+    DC_AUTO(dc_view_close) struct dc_view quiet = dc_quiet_view(view);
+    const struct dc_claims *c = view->context;
+    const bool is_on = c->settings->guard_s > 0 && !view->config->release;
+    struct guards *g = state;
+    size_t i;
+
+    (void)object;
+    out->finished = true;
+    if (is_on && g->look_ms == 0)
+        g->look_ms = view->now_ms + LOOK_MS;
+    if (is_on && view->now_ms < g->look_ms) {
+        dc_wake_in(out, g->look_ms - view->now_ms);
+        return;
+    }
+    dc_autojson json_t *places = json_object();
+    const bool any = is_on && find_places(c, &quiet, places);
+
+    json_array_foreach (guards, i, guard)
+        if (json_object_del(places, get_place(guard)) != 0 && !dc_json_is_deleting(guard) &&
+            out->n_requests < BATCH)
+            dc_delete(out, DC_KUBE_POD, guard);
+    create_guards(&quiet, places, out);
+    if (out->n_requests == BATCH)
+        return;
+    g->look_ms = any ? view->now_ms + LOOK_MS : 0;
+    dc_wake_in(out, any ? LOOK_MS : 0);
+}
+
+/* A PVC that waits for a user, or keeps failing, must not hold a node forever. */
+void dc_guards_note_plan(struct dc_entry *e, const struct dc_observed *o,
+                         const struct dc_action *a)
+{
+    const bool progresses = a->report.event != DC_EVENT_WARNING && !o->fill.waits &&
+                            a->report.phase >= DC_PHASE_Resolving &&
+                            a->report.phase <= DC_PHASE_Rebinding;
+
+    if (!progresses || !o->claim.selected_node[0] || e->worker.exists)
+        e->holds_node_ms = 0;
+    else if (e->holds_node_ms == 0)
+        e->holds_node_ms = o->now_ms;
+    e->awaits_zone = strcmp(a->report.reason, "WaitingForNode") == 0;
+}
+
+void dc_guards_note_claim(struct dc_claims *c, const struct dc_entry *e)
+{
+    const struct guards *g = dc_work_state(c->work, &dc_guard_reconciler, "");
+
+    if (c->settings->guard_s > 0 && may_need_guard(e) && g && g->look_ms == 0)
+        dc_wake(c->work, &dc_guard_reconciler, "");
+}
+
+const struct dc_reconciler dc_guard_reconciler = {
+    .single = true,
+    .state_size = sizeof(struct guards),
+    .reconcile = reconcile_guards,
+};

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * claims/upkeep/device_snapshots.h - deletes the snapshot of shared/volumes/device_clone.h
+ * along with its PVC.
+ *
+ * The garbage collector would wait for the PVC, which is protected until the snapshot is ready.
+ */
+#pragma once
+#include "runtime/frame/reconciler.h"
+
+extern const struct dc_reconciler dc_device_snapshot_reconciler;

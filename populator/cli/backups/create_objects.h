@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * backups/create_objects.h - creates the objects of a backup in a cluster, and waits for its
+ * PVCs.
+ *
+ * The steps are: check for conflicting objects, create the namespace, submit each object as a
+ * dry run, and create the objects in order. Existing objects are never replaced or deleted, so
+ * the same command can continue after any interruption.
+ */
+#pragma once
+#include "base/text/json.h"
+#include "cli/backups/options.h"
+
+struct backups_objects {
+    const char *backup;
+    json_t *documents; /* The manifests, after backups_rewrite(). */
+    /*
+     * The Secrets and ConfigMaps that the Imports reference. An entry without `data` must
+     * already exist in the cluster.
+     */
+    json_t *logins;
+    const char *key; /* Name of the backup's encryption key, or "" if it is not encrypted. */
+    json_t *lost;    /* Names of the PVCs whose data cannot be salvaged. */
+};
+
+/*
+ * Connect to the cluster, create the objects and print the result. Returns the exit code. The
+ * caller prints the message in `err`.
+ */
+enum copy_exit backups_create(const struct backups_settings *s,
+                              const struct backups_objects *objects, struct dc_err *err);

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * backups/storage_classes.c - maps the StorageClasses recorded in a backup to those of the
+ * cluster.
+ */
+#include "cli/backups/storage_classes.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text/text.h"
+#include "base/text/text_list.h"
+#include "cli/backups/rewrite_manifests.h"
+#include "cli/backups/store.h"
+#include "copy/report.h"
+#include "kube/object.h"
+#include "recovery/volumes.h"
+
+#define CLASS "storageClassName"
+
+struct mapping {
+    const struct dc_opt_list *given;
+    const json_t *classes;
+    json_t *seen; /* Names of the StorageClasses found in the backup so far. */
+};
+
+/*
+ * Return the StorageClass that --storage-class selects in place of `old`, or NULL. OLD=NEW wins
+ * over a plain name, and a later option over an earlier one.
+ */
+static const char *find_given(const struct dc_opt_list *given, const char *old)
+{
+    const char *pair = NULL, *alone = NULL;
+
+    for (size_t i = 0; i < given->n; i++) {
+        const char *word = given->item[i], *is = strchr(word, '=');
+
+        if (!is)
+            alone = word;
+        else if (dc_starts_with(word, old) && word + strlen(old) == is)
+            pair = is + 1;
+    }
+    return pair ? pair : alone;
+}
+
+/*
+ * Set storageClassName in `spec`. `old` is the original StorageClass, or "" if the backup did
+ * not record it. Returns false if out of memory.
+ */
+static bool set_class(struct mapping *m, json_t *spec, const char *old)
+{
+    const bool is_new = old[0] && !dc_json_texts_have(m->seen, old);
+    const char *class = find_given(m->given, old);
+
+    if (is_new && json_array_append_new(m->seen, json_string(old)) != 0)
+        return false;
+    if (!class && old[0] && (!m->classes || dc_json_find(m->classes, "metadata.name", old)))
+        class = old;
+    if (class)
+        return dc_json_put(spec, CLASS, json_string(class));
+    if (is_new)
+        copy_line(stderr,
+                  "decant backups recover: the cluster has no StorageClass %s, so its default "
+                  "is used; --storage-class %s=NAME chooses another",
+                  old, old);
+    (void)json_object_del(spec, CLASS);
+    return true;
+}
+
+static bool set_classes(struct mapping *m, json_t *document)
+{
+    dc_autojson json_t *original = dc_recovery_original(document);
+    json_t *drill = dc_json_at(document, "spec.drill"), *template;
+    size_t i;
+
+    (void)json_object_del(dc_json_at(document, "metadata.annotations"), DC_NOTE_ORIGINAL);
+    if (backups_is_claim(document))
+        return set_class(m, json_object_get(document, "spec"),
+                         dc_json_text_or_empty(original, CLASS));
+    json_array_foreach (dc_json_at(document, "spec.volumeClaimTemplates"), i, template)
+        if (!set_class(m, json_object_get(template, "spec"),
+                       dc_json_text_or_empty(original, dc_name(template))))
+            return false;
+    return !dc_json_str(drill, CLASS) || set_class(m, drill, dc_json_str(drill, CLASS));
+}
+
+int backups_choose_classes(const struct dc_opt_list *given, const json_t *classes,
+                           json_t *documents, struct dc_err *err)
+{
+    dc_autojson json_t *seen = json_array();
+    struct mapping m = {given, classes, seen};
+    char old[256], names[256];
+    json_t *document;
+    size_t i;
+
+    json_array_foreach (documents, i, document)
+        if (!set_classes(&m, document))
+            return dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+    for (i = 0; i < given->n; i++) {
+        const char *word = given->item[i], *is = strchr(word, '=');
+
+        (void)snprintf(old, sizeof old, "%.*s", (int)strcspn(word, "="), word);
+        if (is && (!is[1] || !dc_json_texts_have(seen, old)))
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "--storage-class %.100s: expected NAME, or OLD=NEW with a "
+                           "StorageClass that the backup has recorded: %s",
+                           word,
+                           json_array_size(seen) > 0
+                               ? backups_join_names(seen, names, sizeof names)
+                               : "(none)");
+    }
+    return 0;
+}
+
+static bool is_default_class(const json_t *class)
+{
+    const char *is = dc_json_annotation(class, "storageclass.kubernetes.io/is-default-class");
+    const char *was =
+        dc_json_annotation(class, "storageclass.beta.kubernetes.io/is-default-class");
+
+    return (is && strcmp(is, "true") == 0) || (was && strcmp(was, "true") == 0);
+}
+
+int backups_check_class(const json_t *claim, const json_t *classes, struct dc_err *err)
+{
+    const char *wanted = dc_json_str(claim, "spec." CLASS);
+    dc_autobuf struct dc_buf names = DC_BUF(300);
+    const json_t *class;
+    size_t i;
+
+    json_array_foreach (classes, i, class) {
+        if (wanted ? strcmp(dc_name(class), wanted) == 0 : is_default_class(class))
+            return 0;
+        /* The list of names may be truncated. */
+        (void)dc_buf_addf(&names, "%s%s", i > 0 ? ", " : "", dc_name(class));
+    }
+    return dc_fail(
+        err, DC_NOT_FOUND, 0,
+        "the cluster has no %sStorageClass%s%.100s; set --storage-class to one of: %s",
+        wanted ? "" : "default ", wanted ? " " : "", wanted ? wanted : "",
+        names.len > 0 ? names.data : "(it has none)");
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/common/cluster_session.h - blocking requests to the API server, which Ctrl-C can
+ * interrupt.
+ */
+#pragma once
+#include <stdbool.h>
+
+#include "base/text/json.h"
+#include "cli/options.h"
+#include "copy/exit_codes.h"
+#include "copy/signals.h"
+#include "decant/err.h"
+#include "kube/client.h"
+#include "runtime/storage/storage_class.h"
+
+struct cli_session {
+    struct dc_kube_config config;
+    struct dc_loop *loop;
+    struct dc_kube *kube;
+    struct copy_stop *stop;
+    const struct cli_settings *settings;
+    const char *ns; /* From --namespace, or else from the kubeconfig context. */
+    /* Options that direct a suggested kubectl command to the same cluster and namespace. */
+    char *scope;
+    struct dc_loop_timer timeout;
+    bool interrupted; /* Set by a signal or by --timeout. */
+    bool timed_out;
+    char state[1024];      /* The last state that cli_wait() printed. */
+    char unfinished[1024]; /* Message to print if interrupted; see cli_set_unfinished(). */
+};
+
+/*
+ * Load the kubeconfig and create the client. *s must be zeroed, and must be closed even after a
+ * failure.
+ */
+int cli_session_open(struct cli_session *s, const struct cli_settings *settings,
+                     struct dc_err *err);
+void cli_session_close(struct cli_session *s);
+/* Return the exit code for an error from a cluster operation. */
+enum copy_exit cli_exit_of(const struct dc_err *err);
+
+/*
+ * An API request and its result. The caller sets `request`, and cli_ask() sets the rest. `body`
+ * is a new reference, or NULL if the response could not be parsed.
+ */
+struct cli_question {
+    struct dc_kube_request request;
+    enum dc_kube_answer answer;
+    json_t *body;
+    struct dc_err err;
+    unsigned *waiting; /* Private to cli_ask(). */
+};
+/*
+ * Send `n` requests concurrently, and wait for all responses. After Ctrl-C, unfinished requests
+ * get DC_KUBE_UNKNOWN and DC_CANCELLED.
+ */
+void cli_ask(struct cli_session *s, struct cli_question *q, size_t n);
+void cli_question_done(struct cli_question *q);
+/*
+ * Send one request. On DC_KUBE_DONE, *ret is a new reference to the response. Otherwise *ret is
+ * unchanged and `err` is set.
+ */
+enum dc_kube_answer cli_ask_one(struct cli_session *s, const struct dc_kube_request *request,
+                                json_t **ret, struct dc_err *err);
+
+/*
+ * Get an object, from the session's namespace if its kind is namespaced. Results are as for
+ * cli_ask_one().
+ */
+enum dc_kube_answer cli_get(struct cli_session *s, enum dc_kube_kind kind, const char *name,
+                            json_t **ret, struct dc_err *err);
+/* Like cli_get(), but a missing object is not an error and leaves *ret unchanged. */
+int cli_get_optional(struct cli_session *s, enum dc_kube_kind kind, const char *name,
+                     json_t **ret, struct dc_err *err);
+
+/* List all pages of a collection. On DC_KUBE_DONE, *ret is a new array. */
+enum dc_kube_answer cli_list(struct cli_session *s, const struct dc_kube_request *list,
+                             json_t **ret, struct dc_err *err);
+
+/*
+ * Patch one field of the object's spec, taking ownership of `value`. Returns DC_KUBE_CONFLICT
+ * if the object has changed since it was read. Also fails if an outdated CRD drops the field.
+ */
+enum dc_kube_answer cli_set_spec(struct cli_session *s, enum dc_kube_kind kind,
+                                 const json_t *object, const char *member, json_t *value,
+                                 struct dc_err *err);
+/*
+ * Whether the StorageClass (the default one if NULL) has a front class, the companion that
+ * Decant creates for a provisioner without CSI. If so, `ret` receives its name.
+ */
+bool cli_find_front(struct cli_session *s, const char *class, char ret[DC_CLASS_NAME_SIZE]);
+
+/*
+ * Print `message` as a line, or as a JSON object together with `name`, which may be NULL.
+ * `output` is an enum cli_output.
+ */
+int cli_print_result(unsigned output, const char *name, const char *message,
+                     struct dc_err *err);
+
+/* Run the event loop for `ms` milliseconds. Fails with DC_CANCELLED on Ctrl-C. */
+int cli_pause(struct cli_session *s, uint64_t ms, struct dc_err *err);
+
+/*
+ * Prints the objects in `ns`, or in all namespaces if that is NULL. `output` is an enum
+ * cli_output.
+ */
+typedef int cli_listing_fn(struct cli_session *s, const char *ns, unsigned output,
+                           struct dc_err *err);
+/*
+ * Run a command that lists objects: open a session, choose the namespace, call `print`, and
+ * report any error.
+ */
+enum copy_exit cli_run_listing(const struct cli_settings *settings, const char *command,
+                               cli_listing_fn *print);

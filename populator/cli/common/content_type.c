@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/common/content_type.c - detects whether a source is a disk image, an archive or a plain
+ * file, and handles the options for files.
+ */
+#include "cli/common/content_type.h"
+
+#include <string.h>
+
+#include "base/num.h"
+#include "base/time/clock.h"
+#include "cli/common/text_output.h"
+#include "sandbox/sandbox.h"
+
+enum cli_content cli_guess_content(const char *name)
+{
+    if (cli_has_extension(name,
+                          ".tar .tar.gz .tgz .tar.zst .tzst .tar.xz .txz .tar.bz2 .tbz2 .zip"))
+        return CLI_CONTENT_ARCHIVE;
+    if (cli_has_extension(
+            name, ".sql .sql.gz .sql.xz .sql.zst .sqlite .db .rdb .csv .csv.gz .tsv .json "
+                  ".jsonl .yaml .yml .txt .pdf .parquet .gguf .safetensors .onnx .jar .war "
+                  ".sqlite3 .xml .md .log .toml .conf .css .js .png .jpg .jpeg .gif .pt .pth"))
+        return CLI_CONTENT_FILES;
+    return CLI_CONTENT_IMAGE;
+}
+
+bool cli_is_unlike_disk(const struct dc_source_info *info)
+{
+    return strcmp(info->format, "raw") == 0 && info->virtual_bytes % 512 != 0;
+}
+
+struct probe {
+    bool done;
+    struct dc_source_info *info;
+    struct dc_err err;
+};
+
+static void on_probed(void *arg, const struct dc_source_info *info, const struct dc_err *err)
+{
+    struct probe *p = arg;
+
+    p->done = true;
+    *p->info = *info;
+    p->err = *err;
+}
+
+int cli_probe_source(struct cli_session *s, const struct dc_source_spec *spec,
+                     unsigned timeout_ms, struct dc_source_info *ret, struct dc_err *err)
+{
+    const struct dc_confine_options sandbox = {.mode = DC_CONFINEMENT_AUTO};
+    struct probe p = {.info = ret};
+    const struct dc_probe_events events = {.done = on_probed, .arg = &p};
+    const uint64_t until_ns =
+        timeout_ms > 0 ? dc_clock_ns() + timeout_ms * DC_NS_PER_MS : UINT64_MAX;
+    struct dc_confined *child;
+
+    *ret = (struct dc_source_info){0};
+    if (dc_confined_probe_start(s->loop, &sandbox, spec, &events, NULL, &child, err) != 0)
+        return -1;
+    while (!p.done && !s->interrupted && err->kind == DC_OK) {
+        if (dc_clock_ns() >= until_ns)
+            (void)dc_fail(err, DC_TIMEOUT, 0, "the source does not answer");
+        else
+            (void)dc_loop_step(s->loop, 1000, err);
+    }
+    if (!p.done) {
+        dc_confined_cancel(child);
+        return err->kind != DC_OK ? -1 : dc_fail(err, DC_CANCELLED, 0, "interrupted");
+    }
+    *err = p.err;
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+/* Parse "UID:GID", or a single number that is used for both. */
+static bool parse_owner(const char *text, uint64_t *ret_uid, uint64_t *ret_gid)
+{
+    const size_t len = strcspn(text, ":");
+    dc_autofree char *uid = strndup(text, len);
+
+    return uid && dc_parse_u64(uid, ret_uid) &&
+           dc_parse_u64(text[len] ? text + len + 1 : uid, ret_gid) && *ret_uid < UINT32_MAX &&
+           *ret_gid < UINT32_MAX;
+}
+
+bool cli_has_file_options(const struct cli_settings *s)
+{
+    return s->owner || s->include.n > 0 || s->exclude.n > 0;
+}
+
+int cli_check_content_options(const struct cli_settings *s, enum cli_content content,
+                              struct dc_err *err)
+{
+    uint64_t uid, gid;
+
+    if (s->owner && !parse_owner(s->owner, &uid, &gid))
+        return dc_fail(err, DC_BAD_INPUT, 0, "--owner: \"%s\" is not numeric, such as 999:999",
+                       s->owner);
+    if (s->device_nodes && content != CLI_CONTENT_ARCHIVE)
+        return dc_fail(err, DC_BAD_INPUT, 0, "--device-nodes is for --content archive");
+    if (content == CLI_CONTENT_IMAGE && cli_has_file_options(s))
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--owner, --include and --exclude do not apply to a disk image. If the "
+                       "source is not one, set --content");
+    if ((content == CLI_CONTENT_ARCHIVE || content == CLI_CONTENT_FILES) &&
+        s->volume_mode == CLI_MODE_BLOCK)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "files need a Filesystem volume. Remove --volume-mode block");
+    return 0;
+}
+
+static bool add_patterns(json_t *files, const char *key, const struct dc_opt_list *patterns)
+{
+    for (size_t i = 0; i < patterns->n; i++)
+        if (!dc_json_append(files, key, json_string(patterns->item[i])))
+            return false;
+    return true;
+}
+
+bool cli_add_file_options(const struct cli_settings *s, json_t *spec)
+{
+    uint64_t uid, gid;
+
+    if (!spec || (s->device_nodes && !dc_json_put(spec, "deviceNodes", json_string("create"))))
+        return false;
+    if (!cli_has_file_options(s))
+        return true;
+    json_t *files = dc_json_object_at(spec, "files");
+    if (s->owner &&
+        !(parse_owner(s->owner, &uid, &gid) &&
+          dc_json_put(files, "owner",
+                      json_pack("{sI sI}", "uid", (json_int_t)uid, "gid", (json_int_t)gid))))
+        return false;
+    return add_patterns(files, "include", &s->include) &&
+           add_patterns(files, "exclude", &s->exclude);
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/common/missing_kind.c - asks the API server whether a group is installed.
+ *
+ * The users' roles are left out together with the CRDs, so only administrators get 404 for a
+ * missing kind. Everybody else gets 403, but may read the list of API groups.
+ */
+#include "cli/common/missing_kind.h"
+
+#include <string.h>
+
+#include "base/num.h"
+#include "kube/get_text.h"
+#include "runtime/features.h"
+
+static bool is_group_missing(struct cli_session *s, const char *group)
+{
+    dc_autobuf struct dc_buf text = DC_BUF(4 * DC_MIB);
+    dc_autojson json_t *list = NULL;
+    struct dc_err ignored = {0};
+
+    if (dc_kube_get_text(s->kube, "/apis", &s->interrupted, &text, &ignored) != 0 ||
+        dc_json_parse(text.data, text.len, &list, &ignored) != 0)
+        return false;
+    return dc_json_text_is(list, "kind", "APIGroupList") &&
+           !dc_json_find(json_object_get(list, "groups"), "name", group);
+}
+
+void cli_explain_missing_kind(struct cli_session *s, struct cli_question *q)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(q->request.ref.kind);
+    const bool is_protection = strcmp(r->group, DC_PROTECTION_GROUP) == 0;
+    const bool is_list = q->request.verb == DC_KUBE_LIST;
+
+    if (!is_protection && !(is_list && dc_get_feature(q->request.ref.kind)[0]))
+        return;
+    if (q->answer != DC_KUBE_DENIED &&
+        (q->answer != DC_KUBE_NOT_FOUND || dc_json_str(q->body, "details.name")))
+        return;
+    if (!is_group_missing(s, r->group))
+        return;
+    q->answer = is_list ? DC_KUBE_NOT_FOUND : DC_KUBE_INVALID;
+    dc_err_clear(&q->err);
+    (void)dc_fail(&q->err, DC_NOT_FOUND, 0, "this cluster does not serve %ss%s", r->kind,
+                  is_protection ? ". Ask an administrator for Decant's default installation, "
+                                  "which includes snapshots, exports and backups"
+                                : "");
+}

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/common/missing_kind.h - recognises requests for a feature that the installation leaves
+ * out.
+ */
+#pragma once
+#include "cli/common/cluster_session.h"
+
+/*
+ * If the request failed because its API group is not installed, replace the error with one that
+ * explains this. The result becomes DC_KUBE_NOT_FOUND for a list, and DC_KUBE_INVALID
+ * otherwise, so that callers do not mistake the missing kind for a missing object.
+ */
+void cli_explain_missing_kind(struct cli_session *s, struct cli_question *q);

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/common/preflight.h - checks that a command runs before it creates anything.
+ *
+ * A check fails only on a definite result. It passes if the user lacks permission to perform
+ * it.
+ */
+#pragma once
+#include "cli/common/cluster_session.h"
+
+/* Fail if the object does not exist. A NULL name passes. */
+int cli_require_object(struct cli_session *s, enum dc_kube_kind kind, const char *name,
+                       struct dc_err *err);
+/*
+ * Fail if the StorageClass does not exist or, for a NULL name, if the cluster has no default
+ * one.
+ */
+int cli_require_class(struct cli_session *s, const char *name, struct dc_err *err);
+/*
+ * Fail if the controller may not use `verb` on `kind` in the session's namespace. The error
+ * suggests binding the ClusterRole `role`.
+ */
+int cli_require_role(struct cli_session *s, const char *role, const char *verb,
+                     enum dc_kube_kind kind, struct dc_err *err);

@@ -1,0 +1,308 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/common/pvc_status.c - reads progress from a PVC and its Population, and checks that a
+ * Bound PVC was populated.
+ */
+#include "cli/common/pvc_status.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "base/num.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
+#include "kube/resource.h"
+#include "runtime/names.h"
+#include "runtime/storage/claim_data.h"
+#include "runtime/wrong_api_group.h"
+
+/* Estimates above 100 hours are meaningless, and are not shown. */
+#define ETA_MAX_S 360000
+
+static const json_t *get_populated(const json_t *population)
+{
+    return dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated");
+}
+
+uint64_t cli_rate_of(const char *s)
+{
+    static const struct {
+        const char *unit;
+        uint64_t bytes;
+    } units[] = {{" bytes/s", 1},
+                 {" KiB/s", DC_KIB},
+                 {" MiB/s", DC_MIB},
+                 {" GiB/s", DC_GIB},
+                 {" TiB/s", 1024 * DC_GIB}};
+    char *end = NULL;
+    double n = strtod(s, &end);
+
+    for (size_t i = 0; end != s && i < DC_LEN(units); i++)
+        if (strcmp(end, units[i].unit) == 0 && n > 0 && n < 1e6)
+            return (uint64_t)(n * (double)units[i].bytes);
+    return 0;
+}
+
+static double percent_of(const char *s)
+{
+    char *end = NULL;
+    double n = strtod(s, &end);
+
+    return end != s && strcmp(end, "%") == 0 && n >= 0 && n <= 100 ? n : -1;
+}
+
+static uint64_t get_bytes(const json_t *status, const char *key)
+{
+    int64_t n = dc_json_int(status, key);
+
+    return n > 0 ? (uint64_t)n : 0;
+}
+
+static int64_t age_s(const json_t *object, const char *path, int64_t now_ms)
+{
+    int64_t made_ms;
+
+    if (!dc_clock_parse(dc_json_text_or_empty(object, path), &made_ms))
+        return -1;
+    return now_ms > made_ms ? (now_ms - made_ms) / 1000 : 0;
+}
+
+/*
+ * Describe a PVC without a Population status: either the controller has not seen it yet, or the
+ * Population was deleted after it finished.
+ */
+static bool read_bare(const json_t *claim, struct cli_claim *ret)
+{
+    bool bound = dc_json_text_is(claim, "status.phase", "Bound");
+
+    if (!dc_is_our_claim(claim) && !dc_claim_has_wrong_group(claim))
+        return false;
+    ret->phase = bound ? "Bound" : "Waiting";
+    ret->percent = -1;
+    ret->state = bound ? DC_STATE_DONE : DC_STATE_PROGRESSING;
+    ret->node = ret->last_error = "";
+    ret->reason = bound ? "" : "NotSeen";
+    ret->message =
+        bound ? ""
+        : ret->waiting_s <= CLI_FIRST_REPORT_S
+            ? "waiting for the controller"
+            : "no controller has reported on it yet. To see why, run: kubectl decant doctor";
+    if (!dc_is_our_claim(claim)) {
+        ret->phase = "Failed";
+        ret->reason = "InvalidSource";
+        ret->message = DC_WRONG_GROUP_MESSAGE;
+    }
+    return true;
+}
+
+/* Whether the Population belongs to this PVC, and not to an earlier PVC of the same name. */
+static bool is_of_claim(const json_t *claim, const json_t *population)
+{
+    const json_t *owner = json_array_get(dc_json_at(population, "metadata.ownerReferences"), 0);
+
+    return !claim ||
+           dc_json_text_is(owner, "uid", dc_json_text_or_empty(claim, "metadata.uid"));
+}
+
+bool cli_claim_read(const json_t *claim, const json_t *population, int64_t now_ms,
+                    struct cli_claim *ret)
+{
+    if (!is_of_claim(claim, population))
+        population = NULL;
+    const json_t *object = population ? population : claim,
+                 *condition = get_populated(population);
+    const json_t *status = json_object_get(population, "status");
+
+    *ret = (struct cli_claim){
+        .ns = dc_json_text_or_empty(object, "metadata.namespace"),
+        .name = dc_json_text_or_empty(object, "metadata.name"),
+        .waiting_s = age_s(claim ? claim : object, "metadata.creationTimestamp", now_ms),
+        .failing_s = age_s(status, "failingSince", now_ms),
+    };
+    if (!status)
+        return claim && read_bare(claim, ret);
+    const struct dc_activity activity = dc_activity_of(population);
+
+    ret->state = dc_state_at(&activity, now_ms, DC_STUCK_MS);
+    ret->phase = dc_json_text_or_empty(status, "phase");
+    ret->percent = percent_of(dc_json_text_or_empty(status, "progress"));
+    ret->done = get_bytes(status, "bytesDone");
+    ret->total = get_bytes(status, "bytesTotal");
+    ret->rate = cli_rate_of(dc_json_text_or_empty(status, "rate"));
+    ret->node = dc_json_text_or_empty(status, "node");
+    ret->reason = dc_json_text_or_empty(condition, "reason");
+    ret->message = dc_json_text_or_empty(condition, "message");
+    ret->last_error = dc_json_text_or_empty(status, "lastError");
+    return true;
+}
+
+static bool phase_is(const struct cli_claim *c, const char *phase)
+{
+    return strcmp(c->phase, phase) == 0;
+}
+
+bool cli_claim_done(const struct cli_claim *c)
+{
+    return phase_is(c, "Succeeded") || phase_is(c, "Bound");
+}
+
+bool cli_claim_failed(const struct cli_claim *c)
+{
+    return phase_is(c, "Failed");
+}
+
+/*
+ * In the phase Filling, any other reason means a delay, such as an unreachable agent or a
+ * retry.
+ */
+bool cli_claim_moves(const struct cli_claim *c)
+{
+    return phase_is(c, "Filling") && (!c->reason[0] || strcmp(c->reason, "Filling") == 0);
+}
+
+bool cli_claim_waits(const struct cli_claim *c)
+{
+    return !cli_claim_done(c) && !cli_claim_moves(c) && !phase_is(c, "Rebinding");
+}
+
+bool cli_claim_eta(const struct cli_claim *c, uint64_t *ret_s)
+{
+    if (!cli_claim_moves(c) || c->rate == 0 || c->total == 0 || c->done > c->total)
+        return false;
+    uint64_t s = (c->total - c->done + c->rate - 1) / c->rate;
+    if (s > ETA_MAX_S)
+        return false;
+    *ret_s = s;
+    return true;
+}
+
+int cli_claim_order(const void *a, const void *b)
+{
+    const struct cli_claim *x = a, *y = b;
+
+    if (cli_claim_done(x) != cli_claim_done(y))
+        return cli_claim_done(x) ? 1 : -1;
+    int by_ns = strcmp(x->ns, y->ns);
+    return by_ns ? by_ns : strcmp(x->name, y->name);
+}
+
+static json_t *number_or_null(bool is, uint64_t n)
+{
+    return is ? json_integer((json_int_t)n) : json_null();
+}
+
+json_t *cli_claim_json(const struct cli_claim *c)
+{
+    uint64_t eta_s = 0;
+    bool has_eta = cli_claim_eta(c, &eta_s);
+
+    return json_pack(
+        "{ss ss ss so sI so so so ss ss ss ss ss}", "namespace", c->ns, "name", c->name,
+        "phase", c->phase, "percent", c->percent >= 0 ? json_real(c->percent) : json_null(),
+        "done", (json_int_t)c->done, "total", number_or_null(c->total > 0, c->total), "rate",
+        number_or_null(c->rate > 0 && cli_claim_moves(c), c->rate), "eta_seconds",
+        number_or_null(has_eta, eta_s), "node", c->node, "reason", c->reason, "message",
+        c->message, "last_error", c->last_error, "state", dc_state_name(c->state));
+}
+
+/* --- Lists of PVCs --- */
+
+/* Return a new JSON object that maps "namespace/name" to each of the objects. */
+static json_t *by_name(const json_t *objects)
+{
+    dc_autojson json_t *map = json_object();
+    json_t *object;
+    size_t i;
+
+    json_array_foreach (objects, i, object) {
+        dc_autofree char *key =
+            dc_asprintf("%s/%s", dc_json_text_or_empty(object, "metadata.namespace"),
+                        dc_json_text_or_empty(object, "metadata.name"));
+
+        if (!map || !key || json_object_set(map, key, object) != 0)
+            return NULL;
+    }
+    return dc_steal(map);
+}
+
+static void add_claim(struct cli_claim_list *s, const json_t *claim, const json_t *population,
+                      int64_t now_ms)
+{
+    s->n += cli_claim_read(claim, population, now_ms, &s->claims[s->n]);
+}
+
+int cli_claim_list_make(const json_t *claims, const json_t *populations, int64_t now_ms,
+                        struct cli_claim_list *ret, struct dc_err *err)
+{
+    dc_autojson json_t *of_claims = by_name(claims), *of_populations = by_name(populations);
+    DC_AUTO(cli_claim_list_done) struct cli_claim_list s = {0};
+    const char *key;
+    json_t *object;
+
+    s.claims =
+        calloc(json_array_size(claims) + json_array_size(populations) + 1, sizeof *s.claims);
+    if (!of_claims || !of_populations || !s.claims)
+        return dc_fail(err, DC_NO_MEMORY, 0, "claims");
+    json_object_foreach (of_claims, key, object)
+        add_claim(&s, object, json_object_get(of_populations, key), now_ms);
+    json_object_foreach (of_populations, key, object)
+        if (!json_object_get(of_claims, key))
+            add_claim(&s, NULL, object, now_ms);
+    qsort(s.claims, s.n, sizeof *s.claims, cli_claim_order);
+    *ret = s;
+    s = (struct cli_claim_list){0};
+    return 0;
+}
+
+void cli_claim_list_done(struct cli_claim_list *s)
+{
+    json_decref(dc_steal(s->protection));
+    json_decref(dc_steal(s->kept));
+    free(s->claims);
+    s->claims = NULL;
+}
+
+/* --- Checking that a Bound PVC was populated --- */
+
+bool cli_claim_is_unfilled(const json_t *claim, const json_t *volume, const json_t *population)
+{
+    struct cli_claim shown;
+
+    if (volume)
+        return dc_claim_data_of(claim, volume) == DC_DATA_MISSING;
+    return cli_claim_read(claim, population, 0, &shown) && cli_claim_failed(&shown);
+}
+
+/* Return a new reference to the object, or NULL on any error. */
+static json_t *get_object(struct cli_session *s, struct dc_kube_ref ref)
+{
+    const struct dc_kube_request request = {.verb = DC_KUBE_GET, .ref = ref};
+    struct dc_err ignored = {0};
+    json_t *object = NULL;
+
+    (void)cli_ask_one(s, &request, &object, &ignored);
+    return object;
+}
+
+int cli_check_filled(struct cli_session *s, const json_t *claim, struct dc_err *err)
+{
+    const char *ns = dc_json_text_or_empty(claim, "metadata.namespace");
+    const char *name = dc_json_text_or_empty(claim, "metadata.name");
+    const char *volume_name = dc_json_str(claim, "spec.volumeName");
+    dc_autojson json_t *volume =
+        volume_name ? get_object(s, (struct dc_kube_ref){DC_KUBE_PV, NULL, volume_name, NULL})
+                    : NULL;
+    dc_autojson json_t *population =
+        volume ? NULL : get_object(s, (struct dc_kube_ref){DC_KUBE_POPULATION, ns, name, NULL});
+
+    if (!cli_claim_is_unfilled(claim, volume, population))
+        return 0;
+    return dc_fail(err, DC_PRECONDITION, 0,
+                   "PVC %s/%s is Bound to a volume that was not populated for it. For details, "
+                   "run: kubectl describe pvc %s %s",
+                   ns, name, name, s->scope);
+}

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/common/text_output.c - sanitises and wraps text, and formats tables for a terminal. */
+#include "cli/common/text_output.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "base/num.h"
+#include "base/text/text.h"
+#include "kube/yaml_write.h"
+
+void cli_text_clean(struct dc_buf *out, const char *s)
+{
+    while (*s) {
+        bool seen;
+        size_t len = dc_visible_char(s, &seen);
+
+        if (seen)
+            (void)dc_buf_add(out, s, len);
+        else
+            (void)dc_buf_adds(out, "?");
+        s += len;
+    }
+}
+
+void cli_text_wrap(struct dc_buf *out, const char *s, unsigned indent, unsigned columns)
+{
+    unsigned col = indent;
+
+    (void)dc_buf_addf(out, "%*s", (int)indent, "");
+    while (*s) {
+        size_t len = strcspn(s, " ");
+        dc_autofree char *word = strndup(s, len);
+
+        if (columns && col + len >= columns && col > indent) {
+            (void)dc_buf_addf(out, "\n%*s", (int)indent, "");
+            col = indent;
+        }
+        cli_text_clean(out, word ? word : "");
+        col += (unsigned)len;
+        s += len;
+        if (*s == ' ') {
+            (void)dc_buf_adds(out, " ");
+            col++;
+            s++;
+        }
+    }
+    (void)dc_buf_adds(out, "\n");
+}
+
+void cli_text_cell(struct dc_buf *out, const char *s, size_t width)
+{
+    size_t len = strlen(s);
+
+    cli_text_clean(out, s);
+    if (len < width)
+        (void)dc_buf_addf(out, "%*s", (int)(width - len), "");
+    (void)dc_buf_adds(out, "  ");
+}
+
+bool cli_has_extension(const char *name, const char *extensions)
+{
+    const size_t name_len = strlen(name);
+
+    while (*extensions) {
+        const size_t len = strcspn(extensions, " ");
+
+        if (len <= name_len && strncasecmp(name + name_len - len, extensions, len) == 0)
+            return true;
+        extensions += len + (extensions[len] == ' ');
+    }
+    return false;
+}
+
+const char *cli_age_text(int64_t s, char ret[CLI_AGE_TEXT])
+{
+    if (s < 0)
+        (void)snprintf(ret, CLI_AGE_TEXT, "?");
+    else if (s < 120)
+        (void)snprintf(ret, CLI_AGE_TEXT, "%lld s", (long long)s);
+    else if (s < 7200)
+        (void)snprintf(ret, CLI_AGE_TEXT, "%lld min", (long long)s / 60);
+    else if (s < 172800)
+        (void)snprintf(ret, CLI_AGE_TEXT, "%lld h", (long long)s / 3600);
+    else
+        (void)snprintf(ret, CLI_AGE_TEXT, "%lld days", (long long)s / 86400);
+    return ret;
+}
+
+/* --- Tables --- */
+
+static const char *text_at(const json_t *row, size_t i)
+{
+    const char *text = json_string_value(json_array_get(row, i));
+
+    return text ? text : "";
+}
+
+static void write_cell(struct dc_buf *out, const char *text, size_t width, bool last)
+{
+    if (last)
+        cli_text_clean(out, text);
+    else
+        cli_text_cell(out, text, width);
+}
+
+void cli_text_rows(const struct cli_text *how, const char *const *head, size_t columns,
+                   const json_t *rows, struct dc_buf *out)
+{
+    const size_t first = how->namespaces ? 0 : 1;
+    size_t widths[CLI_ROWS_COLUMNS], i;
+    const json_t *row;
+
+    assert(columns <= CLI_ROWS_COLUMNS);
+    for (size_t c = 0; c < columns; c++) {
+        widths[c] = strlen(head[c]);
+        json_array_foreach (rows, i, row)
+            widths[c] = DC_MAX(widths[c], strlen(text_at(row, c)));
+    }
+    for (size_t c = first; c < columns; c++)
+        write_cell(out, head[c], widths[c], c + 1 == columns);
+    (void)dc_buf_adds(out, "\n");
+    json_array_foreach (rows, i, row) {
+        for (size_t c = first; c < columns; c++)
+            write_cell(out, text_at(row, c), widths[c], c + 1 == columns);
+        (void)dc_buf_adds(out, "\n");
+        if (text_at(row, columns)[0])
+            cli_text_wrap(out, text_at(row, columns), 4, how->columns);
+    }
+}
+
+/* --- Standard output --- */
+
+void cli_terminal(unsigned *ret_columns, unsigned *ret_lines)
+{
+    struct winsize w;
+    bool is = isatty(STDOUT_FILENO) && ioctl(STDOUT_FILENO, TIOCGWINSZ, &w) == 0;
+
+    *ret_columns = is ? DC_MAX(w.ws_col, 40) : 0;
+    *ret_lines = is ? DC_MAX(w.ws_row, 5) : 0;
+}
+
+bool cli_wants_color(void)
+{
+    const char *no_color = getenv("NO_COLOR"), *term = getenv("TERM");
+
+    return isatty(STDOUT_FILENO) && !(no_color && no_color[0]) && term &&
+           strcmp(term, "dumb") != 0;
+}
+
+size_t cli_count_rows(const char *text, unsigned columns)
+{
+    size_t rows = 0, width = 0;
+    bool in_color_code = false;
+
+    for (; *text; text++) {
+        if (in_color_code || *text == '\033') {
+            in_color_code = *text != 'm';
+        } else if (*text == '\n') {
+            rows += columns > 0 && width > 0 ? (width + columns - 1) / columns : 1;
+            width = 0;
+        } else {
+            width += (*text & 0xc0) != 0x80; /* Skip UTF-8 continuation bytes. */
+        }
+    }
+    return rows;
+}
+
+int cli_print(const char *text, struct dc_err *err)
+{
+    if (fputs(text, stdout) < 0 || fflush(stdout) != 0)
+        return dc_fail(err, DC_INTERNAL, errno, "write to standard output");
+    return 0;
+}
+
+static bool prints_yaml;
+
+void cli_use_yaml(void)
+{
+    prints_yaml = true;
+}
+
+bool cli_uses_yaml(void)
+{
+    return prints_yaml;
+}
+
+char *cli_format_json(const json_t *value)
+{
+    dc_autobuf struct dc_buf yaml = DC_BUF(CLI_PAGE_MAX);
+
+    if (!value)
+        return NULL;
+    if (prints_yaml)
+        return dc_yaml_add_document(&yaml, value) ? dc_buf_steal(&yaml) : NULL;
+    dc_autofree char *text = dc_json_text(value);
+    return text ? dc_asprintf("%s\n", text) : NULL;
+}
+
+int cli_print_json(json_t *value, struct dc_err *err)
+{
+    dc_autojson json_t *owned = value;
+    dc_autofree char *text = cli_format_json(owned);
+
+    return text ? cli_print(text, err) : dc_fail(err, DC_NO_MEMORY, 0, "JSON output");
+}

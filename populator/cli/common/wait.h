@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/common/wait.h - how commands wait for the cluster, and what they report when they stop
+ * waiting.
+ */
+#pragma once
+#include "base/text/buf.h"
+#include "cli/common/cluster_session.h"
+
+enum cli_progress { CLI_WAITS, CLI_DONE, CLI_FAILED };
+
+/*
+ * Read the current state. With CLI_WAITS, describe it in `state`; a leading '\r' marks a
+ * progress figure, which a terminal updates in place. With CLI_FAILED, set *err unless the
+ * caller reports the failure itself.
+ */
+typedef enum cli_progress cli_check_fn(void *arg, struct dc_buf *state, struct dc_err *err);
+
+/*
+ * Call check until it returns CLI_DONE or CLI_FAILED, and print each new state to standard
+ * error. Tolerates a restart of the API server. until_ns is the deadline from --patience, or 0.
+ */
+enum cli_progress cli_wait(struct cli_session *s, cli_check_fn *check, void *arg,
+                           uint64_t until_ns, struct dc_err *err);
+
+/* Record what continues in the cluster if the command stops waiting, and how to cancel it. */
+void cli_set_unfinished(struct cli_session *s, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* Print a line to standard error, after the name of the command. */
+void cli_notify(const struct cli_session *s, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/*
+ * Report err and any unfinished operation, and close the session. Returns `code`, or for
+ * COPY_EXIT_OK the exit code that corresponds to err.
+ */
+enum copy_exit cli_finish(struct cli_session *s, enum copy_exit code, const struct dc_err *err);
+
+/* The condition of this type in an object's status, or NULL. */
+const json_t *cli_get_condition(const json_t *object, const char *type);
+/* Append a condition's message, or a hint if the controller has not set the condition yet. */
+void cli_describe_condition(const json_t *condition, struct dc_buf *state);

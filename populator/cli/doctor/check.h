@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/doctor/check.h - the checks of decant doctor, which turn the observed state of a cluster
+ * into findings.
+ *
+ * Only cli_check_leftovers() does I/O. Each check of a mandatory component reports at least one
+ * finding.
+ */
+#pragma once
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/text/buf.h"
+#include "base/text/json.h"
+#include "cli/common/cluster_session.h"
+#include "kube/client.h"
+#include "runtime/progress_state.h"
+
+/* --- Findings --- */
+
+/* Severity levels of findings: enum suffix, printed label and description. */
+#define CLI_LEVELS(X)                                                 \
+    X(OK, "ok", "as it should be")                                    \
+    X(NOTE, "note", "works, but needs attention")                     \
+    X(SKIPPED, "skip", "could not be checked with these permissions") \
+    X(WRONG, "wrong", "does not work")
+enum cli_level {
+#define X(id, word, text) CLI_##id,
+    CLI_LEVELS(X)
+#undef X
+};
+
+struct cli_finding {
+    enum cli_level level;
+    const char *topic; /* A static string of one word, such as "tls". */
+    char *text;        /* The finding, in one sentence. */
+    char *advice;      /* Suggested remedy, or NULL. */
+};
+
+#define CLI_FINDINGS_MAX 256
+struct cli_findings {
+    struct cli_finding item[CLI_FINDINGS_MAX];
+    size_t n;
+    size_t lost; /* Findings dropped because the array was full or memory ran out. */
+};
+
+/* Add a finding with printf-style text. `advice` is copied verbatim, and may be NULL. */
+void cli_add_finding(struct cli_findings *f, enum cli_level level, const char *topic,
+                     const char *advice, const char *fmt, ...)
+    __attribute__((format(printf, 5, 6)));
+void cli_findings_done(struct cli_findings *f);
+
+size_t cli_findings_count(const struct cli_findings *f, enum cli_level level);
+/* Format the findings as text, wrapped at `columns`, or unwrapped if that is 0. */
+void cli_findings_text(const struct cli_findings *f, unsigned columns, struct dc_buf *out);
+/* Return the findings as a new JSON object, or NULL if out of memory. */
+json_t *cli_findings_json(const struct cli_findings *f);
+
+/* --- Observed cluster state, and the checks --- */
+
+enum cli_object {
+    CLI_WEBHOOKS,   /* The MutatingWebhookConfiguration from deploy/cdi/virtctl. */
+    CLI_UPLOAD_API, /* The APIService from deploy/cdi/virtctl. */
+    CLI_NS_SYSTEM,
+    CLI_NS_VOLUMES,
+    CLI_LEASE,
+    CLI_WORKER_TEMPLATE, /* The PodTemplate for worker pods. */
+    CLI_SECRET_CONTROLLER,
+    CLI_SECRET_NODE,
+    CLI_SECRET_GATEWAY,
+    /*
+     * The controller's Deployment. Must be last, because it is found by label instead of by
+     * name.
+     */
+    CLI_DEPLOYMENT,
+    CLI_OBJECTS,
+};
+/*
+ * The lists that decant doctor reads. CLI_PODS has the pods of the controller, agents and
+ * gateways, and CLI_PLUGIN_PODS those of CSI node plugins.
+ */
+enum cli_listed {
+    CLI_PODS,
+    CLI_NODES,
+    CLI_CLASSES,
+    CLI_DRIVERS,
+    CLI_CLAIMS,
+    CLI_VOLUMES,
+    CLI_POPULATIONS,
+    CLI_CSINODES,
+    CLI_DAEMONSETS,
+    CLI_BUNDLE_PODS,
+    CLI_PLUGIN_PODS,
+    CLI_LISTS,
+};
+
+/*
+ * An RBAC permission that a ServiceAccount needs, or must not have. Strings are borrowed from
+ * the manifests.
+ */
+struct cli_right {
+    const char *account;          /* A ServiceAccount in Decant's namespace. */
+    const char *ns;               /* NULL for all namespaces. */
+    const char *group, *resource; /* As in an RBAC rule, such as "imports/status". */
+    const char *name;             /* NULL for any object name. */
+    const char *verb;
+    bool needed; /* False if the account must not have this permission. */
+};
+#define CLI_RIGHTS_MAX 256
+struct cli_rights {
+    struct cli_right right[CLI_RIGHTS_MAX];
+    size_t n;
+    json_t *manifests;
+};
+/*
+ * List the permissions that the roles in deploy/rbac grant in the given namespaces. If the
+ * controller's `deployment` is not NULL, omit the roles that its options make unnecessary. *ret
+ * needs cli_rights_done() even after a failure (DC_NO_MEMORY).
+ */
+int cli_rights_read(const char *ns, const char *volumes_ns, const json_t *deployment,
+                    struct cli_rights *ret, struct dc_err *err);
+void cli_rights_done(struct cli_rights *r);
+/*
+ * The manifests in deploy/rbac as multi-document YAML, embedded at build time by
+ * CMakeLists.txt.
+ */
+extern const char cli_rbac[];
+/* Return a new SubjectAccessReview for the permission, or NULL if out of memory. */
+json_t *cli_right_review(const struct cli_right *right, const char *ns);
+
+/* This version's CRDs as multi-document YAML, embedded at build time. */
+extern const char cli_crds[];
+
+/*
+ * An optional controller, which serves `kind`. Permission to list `role_kind` shows that its
+ * RBAC roles are installed.
+ */
+struct cli_part {
+    const char *controller;
+    enum dc_kube_kind kind, role_kind;
+};
+#define CLI_PARTS 9
+extern const struct cli_part cli_parts[CLI_PARTS];
+
+struct cli_observation {
+    const char *ns, *volumes_ns;
+    int64_t now_ms;
+    uint64_t patience_s;
+    struct cli_question object[CLI_OBJECTS];
+    struct cli_question list[CLI_LISTS]; /* Each `body` is an array of objects. */
+    json_t *crd_manifests;               /* cli_crds, parsed into an array. */
+    /* The installed CRD of each kind in `crd_manifests`. */
+    struct cli_question crd[DC_KUBE_KINDS];
+    /* For each optional controller, an access review for listing its `role_kind`. */
+    struct cli_question part_right[CLI_PARTS];
+    /* The listed objects of each kind in dc_active_kinds. */
+    struct cli_question work[DC_ACTIVE_KINDS];
+    struct cli_question pod_events; /* The controller's events about the pods of agents. */
+    /* Maps the name of each gateway pod to its response to GET /failing, or to null. */
+    json_t *gateway_failures;
+    struct cli_rights rights;
+    struct cli_question *right; /* One access review for each entry of `rights`. */
+    /*
+     * The agents' responses to GET /confinement, indexed like the CLI_PODS list. NULL if no
+     * pods are known.
+     */
+    struct cli_question *confinement;
+};
+
+void cli_check_crds(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_parts(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_webhooks(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_namespaces(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_rights(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_controller(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_gateways(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_agents(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_rollouts(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_bundles(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_confinement(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_tls(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_drivers(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_plugins(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_devices(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_claims(const struct cli_observation *s, struct cli_findings *f);
+void cli_check_kept_volumes(const struct cli_observation *s, struct cli_findings *f);
+/* Report unreachable agents, failing gateways, and stuck objects other than PVCs. */
+void cli_check_stuck(const struct cli_observation *s, struct cli_findings *f);
+
+/* On a cluster without Decant, report harmful leftovers of an earlier installation. */
+void cli_check_leftovers(struct cli_session *session, struct cli_findings *f);
+
+/* --- Helpers for the checks --- */
+
+/*
+ * Return whether the request succeeded. If not, add a finding: CLI_SKIPPED if access was
+ * denied, and CLI_WRONG otherwise. A missing object is reported only if `advice` is not NULL.
+ */
+bool cli_usable(const struct cli_question *q, const char *topic, const char *what,
+                const char *advice, struct cli_findings *f);
+/* Return this version's CRD for `kind`, or NULL if Decant does not serve that kind. */
+const json_t *cli_crd_manifest(const struct cli_observation *s, enum dc_kube_kind kind);
+/*
+ * Return a new array of the values of a command-line option in the Deployment's containers, or
+ * NULL if out of memory.
+ */
+json_t *cli_option_values(const json_t *deployment, const char *option);
+bool cli_is_feature_disabled(const json_t *deployment, const char *feature);
+bool cli_is_by_helm(const struct cli_observation *s);
+/*
+ * Return the Helm or kubectl command that repairs the installation, depending on how Decant was
+ * installed.
+ */
+const char *cli_install_advice(const struct cli_observation *s);
+/* Return the milliseconds since the Lease expired, or a negative value if it is still held. */
+int64_t cli_lease_stale_ms(const json_t *lease, int64_t now_ms);
+/* Whether a controller holds an unexpired leader election Lease. */
+bool cli_leads(const struct cli_observation *s);
+/*
+ * Write the reason why a pod is not ready to `ret`, based on its container states and
+ * conditions.
+ */
+void cli_pod_why(const json_t *pod, char *ret, size_t size);
+/* Add a finding that explains why the pod is not ready. */
+void cli_report_pod(const json_t *pod, const char *topic, struct cli_findings *f);
+/*
+ * Return the HTTP port on which a ready agent pod serves /confinement, or 0 for any other pod.
+ */
+int64_t cli_confinement_port(const json_t *pod);
+/* Whether a DaemonSet runs the node plugin of a CSI driver. */
+bool cli_is_plugin(const json_t *daemonset);

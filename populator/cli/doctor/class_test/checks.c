@@ -1,0 +1,560 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/doctor/class_test/checks.c - the checks of a StorageClass test, in the order of the
+ * report.
+ */
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text/json.h"
+#include "base/volume/test_pattern.h"
+#include "cli/doctor/class_test/class_test.h"
+#include "kube/object.h"
+#include "runtime/storage/bundle.h"
+#include "runtime/storage/private_storage.h"
+#include "runtime/storage/traits.h"
+
+#define SNAPSHOTS 4
+
+#define pass_with(p, ...) ((void)snprintf((p)->note, sizeof(p)->note, __VA_ARGS__), 0)
+
+static const char *get_driver(const struct proof *p)
+{
+    return dc_json_text_or_empty(p->class, "provisioner");
+}
+
+static int require_csi(const struct proof *p, struct dc_err *err)
+{
+    return strcmp(p->named, dc_name(p->class)) == 0
+               ? 0
+               : dc_fail(err, DC_UNSUPPORTED, 0, "the class has no CSI driver");
+}
+
+/* --- PVCs without a data source --- */
+
+static int try_plain(struct proof *p, const char *role, bool block, const char *task,
+                     struct dc_err *err)
+{
+    const struct proof_claim claim = {.role = role, .block = block};
+
+    return proof_create_claim(p, &claim, err) == 0 ? proof_witness(p, role, task, err) : -1;
+}
+
+static int compare_two_volumes(struct proof *p, struct dc_err *err)
+{
+    struct dc_err ignored = {0};
+
+    if (try_plain(p, "files", false, "write-tree", err) != 0)
+        return -1;
+    (void)snprintf(p->lacking, sizeof p->lacking, "%.127s", p->note);
+    if (try_plain(p, "empty", false, "check-empty", err) == 0)
+        return 0;
+    (void)proof_witness(p, "files", "remove-tree", &ignored);
+    return -1;
+}
+
+/*
+ * Restrict the test to one volume, because all volumes of a namespace share a directory. Refuse
+ * an existing namespace, whose directory may contain users' files.
+ */
+static int limit_to_one_volume(struct proof *p, struct dc_err *err)
+{
+    if (p->settings->proof_ns)
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "the volumes of a namespace share one directory. Run the test without "
+                       "--proof-namespace");
+    p->directory_per_namespace = p->lacks_block = true;
+    return dc_fail(
+        err, DC_UNSUPPORTED, 0,
+        "the volumes of a namespace share one directory, so only one volume is tested");
+}
+
+static int check_private(struct proof *p, struct dc_err *err)
+{
+    char place[200];
+
+    if (dc_class_is_static(p->class))
+        return dc_fail(err, DC_PRECONDITION, 0,
+                       "the volumes of this class are provisioned statically, and the test "
+                       "would use them up");
+    if (dc_class_mixes_namespaces(p->class))
+        return dc_fail(err, DC_CORRUPT, 0, "its parameters give several volumes one directory");
+    if (dc_class_shares_storage(p->class, place, sizeof place))
+        return limit_to_one_volume(p, err);
+    p->is_private = compare_two_volumes(p, err) == 0;
+    if (err->kind == DC_CORRUPT)
+        proof_advise(p, DC_NOTE_PRIVATE, "false", "Decant then refuses to populate its PVCs");
+    if (!p->is_private)
+        return -1;
+    return pass_with(p, "two new volumes are empty, and do not see each other's files");
+}
+
+static int check_topology(struct proof *p, struct dc_err *err)
+{
+    dc_autojson json_t *volume = NULL;
+
+    if (proof_get_volume(p, "files", &volume, err) != 0)
+        return -1;
+    if (!dc_json_at(volume, "spec.nodeAffinity.required"))
+        return dc_fail(
+            err, DC_UNSUPPORTED, 0,
+            "volumes have no node affinity, so any node with the driver can populate them");
+    return pass_with(p, "volumes have a node affinity");
+}
+
+static int require_block(const struct proof *p, struct dc_err *err)
+{
+    return p->lacks_block
+               ? dc_fail(err, DC_UNSUPPORTED, 0, "the class does not support Block volumes")
+               : 0;
+}
+
+static int check_zeros(struct proof *p, struct dc_err *err)
+{
+    const enum dc_new_space space = dc_class_traits(p->class).new_space;
+    const bool is_assumed = space == DC_SPACE_ZEROS;
+
+    if (try_plain(p, "old", true, "write-disk", err) != 0) {
+        p->lacks_block = err->kind == DC_UNSUPPORTED;
+        if (p->lacks_block)
+            dc_err_clear(err);
+        return p->lacks_block ? require_block(p, err) : -1;
+    }
+    if (space == DC_SPACE_ERASED && !dc_json_annotation(p->class, DC_NOTE_ZERO_BEYOND_IMAGE))
+        proof_advise(p, DC_NOTE_ZERO_BEYOND_IMAGE, "false",
+                     "saves time, and new disks of this driver contain nobody's data");
+    if (proof_discard_claim(p, "old", err) == 0 &&
+        try_plain(p, "new", true, "check-zeros", err) == 0) {
+        if (space == DC_SPACE_UNKNOWN)
+            proof_advise(p, DC_NOTE_ZEROED, "true",
+                         "saves zeroing, but only if the driver's manual promises zeros");
+        return pass_with(p, "a new device reads as zeros, after one with data was deleted");
+    }
+    if (err->kind != DC_CORRUPT)
+        return -1;
+    if (is_assumed)
+        proof_advise(p, DC_NOTE_ZEROED, "false",
+                     "otherwise populated volumes can contain old data");
+    else
+        err->kind = DC_UNSUPPORTED;
+    return dc_wrap(err, "a new device has to be zeroed when it is populated");
+}
+
+/* --- Populating and exporting PVCs --- */
+
+static int look_at_fill(struct proof *p, const char *role, struct dc_err *err)
+{
+    dc_autojson json_t *population = NULL;
+    char name[PROOF_NAME_SIZE];
+
+    if (proof_get(p, DC_KUBE_POPULATION, p->ns, proof_name(p, role, name), &population, err) !=
+        0)
+        return 0;
+    if (dc_json_text_is(population, "status.phase", "Succeeded"))
+        return 1;
+    (void)dc_fail(
+        err, DC_CORRUPT, 0, "%s",
+        dc_json_text_or_empty(json_array_get(dc_json_at(population, "status.conditions"), 0),
+                              "message"));
+    return dc_json_text_is(population, "status.phase", "Failed") ? -1 : 0;
+}
+
+static int upload_and_verify(struct proof *p, const char *role, bool archive,
+                             struct dc_err *err)
+{
+    if (proof_upload(p, role, archive ? "files.tar" : "disk.img", err) != 0 ||
+        proof_await(p, look_at_fill, role, err) != 0)
+        return -1;
+    return proof_witness(p, role, archive ? "check-tree" : "check-disk", err);
+}
+
+static int fill_by_upload(struct proof *p, struct proof_claim claim, bool archive,
+                          struct dc_err *err)
+{
+    claim.source = "Upload";
+    if (proof_create(p, DC_KUBE_UPLOAD, claim.role,
+                     json_pack("{s{ss*}}", "spec", "contentType", archive ? "archive" : NULL),
+                     err) != 0 ||
+        proof_create_claim(p, &claim, err) != 0)
+        return -1;
+    return upload_and_verify(p, claim.role, archive, err);
+}
+
+static const char *find_mode(struct proof *p, const char *role)
+{
+    struct dc_err ignored = {0};
+
+    return proof_find_event(p, role, "WorkerStarting", &ignored) ? "worker" : "direct";
+}
+
+static int check_upload(struct proof *p, struct dc_err *err)
+{
+    dc_autoclose int image = proof_open_file(p, "disk.img", O_WRONLY | O_CREAT, err);
+
+    p->has_disk =
+        image >= 0 && dc_pattern_write(image, p->seed, err) == 0 &&
+        fill_by_upload(p, (struct proof_claim){.role = "disk", .block = !p->lacks_block}, false,
+                       err) == 0;
+    if (p->has_disk && p->lacks_block)
+        p->image_file_role = "disk";
+    return p->has_disk ? pass_with(p, "populated in %s mode, and a pod has read every byte",
+                                   find_mode(p, "disk"))
+                       : -1;
+}
+
+/*
+ * Create a copy of the StorageClass that selects direct or worker mode. The mode is set per
+ * StorageClass, so that only administrators can choose it.
+ */
+static int copy_class(struct proof *p, const char *role, const char *mode, struct dc_err *err)
+{
+    dc_autojson json_t *copy = json_deep_copy(p->class), *notes = json_object();
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (dc_json_at(p->class, "metadata.annotations"), key, value)
+        if (strncmp(key, DC_PREFIX, strlen(DC_PREFIX)) == 0)
+            (void)json_object_set(notes, key, value);
+    if (!dc_json_put(notes, DC_NOTE_FILL_MODE, json_string(mode)) ||
+        !dc_json_put(copy, "metadata", json_pack("{sO}", "annotations", notes)))
+        return dc_fail(err, DC_NO_MEMORY, 0, "storage class");
+    return proof_create(p, DC_KUBE_STORAGECLASS, role, dc_steal(copy), err);
+}
+
+static int try_mode(struct proof *p, const char *mode, bool block, struct dc_err *err)
+{
+    const bool has_csi = strcmp(p->named, dc_name(p->class)) == 0;
+    char role[32], class[PROOF_NAME_SIZE];
+
+    (void)snprintf(role, sizeof role, "%s-%s", mode, block ? "block" : "filesystem");
+    const struct proof_claim claim = {
+        .role = role, .class = has_csi ? proof_name(p, role, class) : NULL, .block = block};
+
+    if ((block && require_block(p, err) != 0) ||
+        (has_csi && copy_class(p, role, mode, err) != 0) ||
+        fill_by_upload(p, claim, false, err) != 0)
+        return -1;
+    if (strcmp(find_mode(p, role), mode) != 0)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "the controller's options do not allow %s mode",
+                       mode);
+    return pass_with(p, "a pod has read the image%s",
+                     block && dc_class_exempts_tail(p->class) ? ""
+                                                              : ", and zeros up to the end");
+}
+
+static int require_agent(struct proof *p, struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref = {DC_KUBE_POD, p->system_ns, NULL, NULL},
+                                         .label_selector = "app.kubernetes.io/name=decant-node",
+                                         .metadata_only = true};
+    dc_autojson json_t *agents = NULL, *driver = NULL;
+    struct dc_err ignored = {0}; /* Not every driver has a CSIDriver object. */
+
+    if (proof_get(p, DC_KUBE_CSIDRIVER, NULL, dc_json_str(p->class, "provisioner"), &driver,
+                  &ignored) == 0 &&
+        dc_driver_bundle(driver)[0])
+        return 0;
+
+    if (cli_list(p->session, &list, &agents, err) != DC_KUBE_DONE)
+        return -1;
+    return json_array_size(agents) > 0
+               ? 0
+               : dc_fail(err, DC_UNSUPPORTED, 0, "Decant is installed without node agents");
+}
+
+static int try_direct(struct proof *p, bool block, struct dc_err *err)
+{
+    if (require_csi(p, err) == 0 && require_agent(p, err) == 0 &&
+        try_mode(p, "direct", block, err) == 0)
+        return 0;
+    p->direct_fails = p->direct_fails || err->kind != DC_UNSUPPORTED;
+    return -1;
+}
+
+static int check_direct_block(struct proof *p, struct dc_err *err)
+{
+    return try_direct(p, true, err);
+}
+
+static int check_direct_filesystem(struct proof *p, struct dc_err *err)
+{
+    const int rc = try_direct(p, false, err);
+
+    if (p->direct_fails)
+        proof_advise(p, DC_NOTE_FILL_MODE, "worker", "direct mode was not shown to work");
+    else if (rc == 0 && strcmp(find_mode(p, "disk"), "worker") == 0)
+        proof_advise(p, DC_NOTE_FILL_MODE, "direct", "imports then start without a worker pod");
+    return rc;
+}
+
+static int check_worker_block(struct proof *p, struct dc_err *err)
+{
+    return try_mode(p, "worker", true, err);
+}
+
+static int check_worker_filesystem(struct proof *p, struct dc_err *err)
+{
+    return try_mode(p, "worker", false, err);
+}
+
+static int require_disk(const struct proof *p, struct dc_err *err)
+{
+    return p->has_disk ? 0
+                       : dc_fail(err, DC_PRECONDITION, 0, "it needs the volume of the upload");
+}
+
+static int check_start_over(struct proof *p, struct dc_err *err)
+{
+    static const char role[] = "retried";
+    dc_autojson json_t *retained = NULL;
+    struct dc_err ignored = {0};
+
+    if (require_disk(p, err) != 0 || proof_discard_first_attempt(p, role, err) != 0 ||
+        upload_and_verify(p, role, false, err) != 0)
+        return -1;
+    p->image_file_role = role;
+    if (proof_compare_attempts(p, role, err) != 0)
+        return -1;
+    if (proof_get(p, DC_KUBE_PV, NULL, dc_name(p->discarded), &retained, &ignored) == 0)
+        proof_advise(p, DC_NOTE_PRIVATE, "true", "volumes of failed imports are then deleted");
+    return pass_with(p, "after a corrected checksum, the second attempt has its own volume");
+}
+
+static int check_non_root(struct proof *p, struct dc_err *err)
+{
+    if (!p->image_file_role)
+        return dc_fail(err, DC_PRECONDITION, 0, "it needs a populated Filesystem volume");
+    if (proof_witness_without_root(p, p->image_file_role, "check-disk", err) == 0)
+        return pass_with(p, "a pod with fsGroup can read disk.img without root");
+    if (err->kind != DC_UNSUPPORTED)
+        return -1;
+    if (strstr(get_driver(p), "local-path"))
+        proof_advise(p, "defaultVolumeType", "local", "fsGroup then applies to new volumes");
+    return dc_wrap(err, "fsGroup has no effect, so pods need the supplemental group 107");
+}
+
+static int compare_export(const struct proof *p, int image, struct dc_err *err)
+{
+    return !p->lacks_block && dc_class_exempts_tail(p->class)
+               ? dc_pattern_compare_start(image, p->seed, err)
+               : dc_pattern_compare(image, p->seed, DC_PATTERN_BYTES, err);
+}
+
+static int require_exports(struct proof *p, struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_VOLUMEEXPORT, .ns = p->ns}};
+    dc_autojson json_t *exports = NULL;
+
+    if (cli_list(p->session, &list, &exports, &(struct dc_err){0}) == DC_KUBE_NOT_FOUND)
+        return dc_fail(err, DC_UNSUPPORTED, 0, "Decant is installed without exports");
+    return 0;
+}
+
+static int check_export(struct proof *p, struct dc_err *err)
+{
+    if (require_exports(p, err) != 0 || require_disk(p, err) != 0 ||
+        proof_require_allowed_directory(p, "disk", err) != 0 ||
+        proof_download(p, "disk", "export.img", "raw", err) != 0)
+        return -1;
+    dc_autoclose int image = proof_open_file(p, "export.img", O_RDONLY, err);
+
+    if (image < 0 || compare_export(p, image, err) != 0 ||
+        proof_witness(p, "disk", "check-disk", err) != 0)
+        return -1;
+    return pass_with(p, "the download is correct, and the PVC's pod starts afterwards");
+}
+
+/*
+ * Fail if a copy of the test files lacks other metadata than the original did. Call after a
+ * test pod has checked the copy.
+ */
+static int compare_metadata(struct proof *p, struct dc_err *err)
+{
+    if (strcmp(p->note, p->lacking) != 0)
+        return dc_fail(err, DC_CORRUPT, 0, "the files have lost %s", p->note);
+    if (p->lacking[0])
+        return pass_with(p, "all metadata that the storage supports is kept; it lacks %s",
+                         p->lacking);
+    return pass_with(p, "owners, modes, times, ACLs, attributes and links are kept");
+}
+
+static int check_files(struct proof *p, struct dc_err *err)
+{
+    if (require_exports(p, err) != 0 || proof_require_allowed_directory(p, "files", err) != 0 ||
+        proof_download(p, "files", "files.tar", "tar", err) != 0 ||
+        fill_by_upload(p, (struct proof_claim){.role = "archive"}, true, err) != 0)
+        return -1;
+    return compare_metadata(p, err);
+}
+
+/* --- Clones and snapshots --- */
+
+static int try_clone(struct proof *p, const struct proof_claim *claim, const char *kind,
+                     const char *origin, struct dc_err *err)
+{
+    dc_autojson json_t *population = NULL;
+    char name[PROOF_NAME_SIZE];
+    json_t *clone = json_pack("{s{s{ss ss}}}", "spec", "source", "kind", kind, "name",
+                              proof_name(p, origin, name));
+
+    if (proof_create(p, DC_KUBE_CLONE, claim->role, clone, err) != 0 ||
+        proof_create_claim(p, claim, err) != 0 ||
+        proof_await(p, look_at_fill, claim->role, err) != 0 ||
+        proof_witness(p, claim->role, "check-disk", err) != 0 ||
+        proof_get(p, DC_KUBE_POPULATION, p->ns, proof_name(p, claim->role, name), &population,
+                  err) != 0)
+        return -1;
+    return pass_with(p, "by strategy %s: %s",
+                     dc_json_text_or_empty(population, "status.strategy"),
+                     dc_json_text_or_empty(population, "status.strategyReason"));
+}
+
+static int check_clone(struct proof *p, struct dc_err *err)
+{
+    const struct proof_claim claim = {
+        .role = "clone", .source = "Clone", .block = !p->lacks_block, .larger = true};
+
+    return require_disk(p, err) == 0 && proof_require_allowed_directory(p, "disk", err) == 0
+               ? try_clone(p, &claim, "PersistentVolumeClaim", "disk", err)
+               : -1;
+}
+
+/*
+ * Poll a VolumeSnapshot. Only a refusal by the driver counts as failure, because the CSI
+ * sidecars also report their own update conflicts as errors.
+ */
+static int look_at_snapshot(struct proof *p, const char *role, struct dc_err *err)
+{
+    dc_autojson json_t *snapshot = NULL;
+    char name[PROOF_NAME_SIZE];
+
+    if (proof_get(p, DC_KUBE_SNAPSHOT, p->ns, proof_name(p, role, name), &snapshot, err) != 0)
+        return 0;
+    const char *error = dc_json_text_or_empty(snapshot, "status.error.message");
+
+    /* Not our text: the CSI sidecar's message, which includes the gRPC status. */
+    const char *status = strstr(error, "code = ");
+
+    p->is_at_snapshot_limit = dc_is_snapshot_limit_error(error);
+    if (status && (p->is_at_snapshot_limit || strstr(status, "ResourceExhausted desc") ||
+                   strstr(status, "Unimplemented desc")))
+        return dc_fail(err, DC_UNSUPPORTED, 0, "the driver refuses a snapshot: %s", status);
+    return dc_json_bool(snapshot, "status.readyToUse");
+}
+
+static int take_snapshot(struct proof *p, const char *role, const char *claim,
+                         struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref.kind = DC_KUBE_SNAPSHOTCLASS};
+    dc_autojson json_t *classes = NULL;
+    const enum dc_kube_answer answer = cli_list(p->session, &list, &classes, err);
+    const json_t *class, *chosen = NULL;
+    char name[PROOF_NAME_SIZE];
+    size_t i;
+
+    if (answer != DC_KUBE_DONE && answer != DC_KUBE_NOT_FOUND)
+        return -1;
+    dc_err_clear(err);
+    json_array_foreach (classes, i, class)
+        if (dc_json_text_is(class, "driver", get_driver(p)) &&
+            (!chosen ||
+             dc_is_declared(class, "snapshot.storage.kubernetes.io/is-default-class", "true")))
+            chosen = class;
+    if (!chosen)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "there is no VolumeSnapshotClass for this provisioner");
+    json_t *snapshot =
+        json_pack("{s{ss s{ss}}}", "spec", "volumeSnapshotClassName", dc_name(chosen), "source",
+                  "persistentVolumeClaimName", proof_name(p, claim, name));
+    return proof_create(p, DC_KUBE_SNAPSHOT, role, snapshot, err) == 0
+               ? proof_await(p, look_at_snapshot, role, err)
+               : -1;
+}
+
+static int check_snapshot(struct proof *p, struct dc_err *err)
+{
+    const struct proof_claim claim = {
+        .role = "restored", .source = "Clone", .block = !p->lacks_block};
+
+    if (require_disk(p, err) != 0 || take_snapshot(p, "snapshot", "disk", err) != 0)
+        return -1;
+    return try_clone(p, &claim, "VolumeSnapshot", "snapshot", err);
+}
+
+static int check_exact_restore(struct proof *p, struct dc_err *err)
+{
+    const struct proof_claim claim = {.role = "exact", .source = "VolumeSnapshot"};
+
+    if (take_snapshot(p, claim.role, "files", err) != 0 ||
+        proof_create_claim(p, &claim, err) != 0 ||
+        proof_witness(p, claim.role, "check-tree", err) != 0)
+        return -1;
+    if (compare_metadata(p, err) == 0)
+        return 0;
+    if (!dc_class_traits(p->class).restores_lose_metadata) {
+        proof_advise(p, DC_NOTE_EXACT_RESTORES, "false",
+                     "backups and clones then read a read-only view");
+        return -1;
+    }
+    err->kind = DC_UNSUPPORTED;
+    return dc_wrap(err, "Decant reads a read-only view instead");
+}
+
+static void advise_on_snapshot_limit(struct proof *p, unsigned limit)
+{
+    char value[16];
+
+    (void)snprintf(value, sizeof value, "%u", limit);
+    proof_advise(p, DC_NOTE_CLONE_STRATEGY, "csi-clone", "clones then use up no snapshots");
+    proof_advise(p, DC_NOTE_MAX_SNAPSHOTS, value,
+                 p->is_at_snapshot_limit
+                     ? "schedules then make room before they take a snapshot"
+                     : "schedules then make room, but first rule out a full pool or quota");
+}
+
+static int check_snapshot_count(struct proof *p, struct dc_err *err)
+{
+    const unsigned assumed = dc_class_traits(p->class).max_snapshots;
+
+    for (unsigned taken = 0; taken < SNAPSHOTS; taken++) {
+        char role[32];
+
+        (void)snprintf(role, sizeof role, "snapshot-%u", taken);
+        if (take_snapshot(p, role, "empty", err) == 0)
+            continue;
+        if (taken > 0 && err->kind == DC_UNSUPPORTED)
+            advise_on_snapshot_limit(p, taken);
+        return taken > 0 ? dc_wrap(err, "a volume has room for %u", taken) : -1;
+    }
+    if (assumed > 0 && assumed < SNAPSHOTS)
+        proof_advise(
+            p, DC_NOTE_MAX_SNAPSHOTS, "0",
+            "the assumed limit is too low; use the real one instead of 0 if you know it");
+    return pass_with(p, "a volume supports at least %d snapshots", SNAPSHOTS);
+}
+
+const struct proof_check *proof_checks(void)
+{
+    static const struct proof_check checks[] = {
+        {"private", .run = check_private},
+        {"topology", .run = check_topology},
+        {"zeros", .run = check_zeros},
+        {"upload", .run = check_upload, .needs_only_one_volume = true},
+        {"direct-block", .run = check_direct_block},
+        {"direct-filesystem", .run = check_direct_filesystem},
+        {"worker-block", .run = check_worker_block},
+        {"worker-filesystem", .run = check_worker_filesystem},
+        {"start-over", .run = check_start_over},
+        {"non-root", .run = check_non_root, .needs_only_one_volume = true},
+        {"export", .run = check_export, .needs_only_one_volume = true},
+        {"file-metadata", .run = check_files},
+        {"clone", .run = check_clone},
+        {"snapshot", .run = check_snapshot},
+        {"exact-restore", .run = check_exact_restore},
+        {"snapshot-count", .run = check_snapshot_count},
+        {0},
+    };
+
+    return checks;
+}

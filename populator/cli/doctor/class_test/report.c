@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/doctor/class_test/report.c - prints the results of a StorageClass test, row by row as a
+ * table or at the end as JSON.
+ */
+#include <stdio.h>
+
+#include "base/text/json.h"
+#include "base/text/text.h"
+#include "cli/common/text_output.h"
+#include "cli/doctor/class_test/class_test.h"
+#include "cli/doctor/storage_traits.h"
+#include "kube/object.h"
+
+static const char *name_verdict(enum dc_err_kind kind)
+{
+    if (kind == DC_OK)
+        return "passed";
+    if (kind == DC_CORRUPT)
+        return "failed";
+    return kind == DC_UNSUPPORTED ? "not supported" : "no verdict";
+}
+
+static void print_row(const char *check, const char *result, const char *message)
+{
+    (void)printf("%-18s %-14s %s\n", check, result, message);
+    (void)fflush(stdout);
+}
+
+void proof_add_line(struct proof *p, const char *check, const struct dc_err *result)
+{
+    const char *verdict = name_verdict(result->kind);
+    char message[sizeof result->msg];
+
+    (void)dc_visible_copy(result->kind == DC_OK ? p->note : result->msg, message,
+                          sizeof message);
+    if (p->settings->output != CLI_OUTPUT_JSON) {
+        if (json_array_size(p->lines) == 0)
+            print_row("CHECK", "RESULT", "DETAIL");
+        print_row(check, verdict, message);
+    }
+    (void)json_array_append_new(p->lines, json_pack("{ss ss ss}", "check", check, "result",
+                                                    verdict, "message", message));
+    if (result->kind == DC_CORRUPT)
+        p->exit = COPY_EXIT_WRONG;
+    else if (result->kind != DC_OK && result->kind != DC_UNSUPPORTED && p->exit == COPY_EXIT_OK)
+        p->exit = COPY_EXIT_CLUSTER;
+}
+
+void proof_advise(struct proof *p, const char *annotation, const char *value,
+                  const char *reason)
+{
+    if (!dc_is_declared(p->class, annotation, value))
+        (void)json_array_append_new(p->advice, json_pack("{ss ss ss}", "annotation", annotation,
+                                                         "value", value, "reason", reason));
+}
+
+/* Users publish these reports, so omit the values of the StorageClass's parameters. */
+static void add_json(struct proof *p, struct dc_buf *page)
+{
+    dc_autojson json_t *node = NULL;
+    json_t *parameters = json_array(), *value;
+    struct dc_err ignored = {0};
+    const char *key;
+
+    json_object_foreach (json_object_get(p->class, "parameters"), key, value)
+        (void)json_array_append_new(parameters, json_string(key));
+    if (p->node[0])
+        (void)proof_get(p, DC_KUBE_NODE, NULL, p->node, &node, &ignored);
+    dc_autojson json_t *report = json_pack(
+        "{ss ss so s{ss ss* ss* ss*} sO sO sO so}", "storageClass", dc_name(p->class),
+        "provisioner", dc_json_str(p->class, "provisioner"), "parameters", parameters,
+        "versions", "decant", DECANT_VERSION, "kubelet",
+        dc_json_str(node, "status.nodeInfo.kubeletVersion"), "kernel",
+        dc_json_str(node, "status.nodeInfo.kernelVersion"), "runtime",
+        dc_json_str(node, "status.nodeInfo.containerRuntimeVersion"), "checks", p->lines,
+        "settings", p->advice, "retained", p->kept, "traits", cli_describe_traits(p->class));
+    dc_autofree char *text = cli_format_json(report);
+
+    page->failed = !text || !dc_buf_adds(page, text);
+}
+
+static void add_traits(const struct proof *p, struct dc_buf *page)
+{
+    dc_autojson json_t *traits = cli_describe_traits(p->class);
+    const json_t *item;
+    size_t i;
+
+    (void)dc_buf_addf(page, "\n%-25s %-12s %s\n", "TRAIT", "VALUE", "SOURCE");
+    json_array_foreach (traits, i, item)
+        (void)dc_buf_addf(page, "%-25s %-12s %s\n", dc_json_text_or_empty(item, "trait"),
+                          dc_json_text_or_empty(item, "value"),
+                          dc_json_text_or_empty(item, "source"));
+    page->failed |= !traits;
+}
+
+static void add_advice(const struct proof *p, struct dc_buf *page)
+{
+    const json_t *item;
+    size_t i;
+
+    (void)dc_buf_adds(page, json_array_size(p->advice) > 0 ? "\nRecommended settings:\n"
+                                                           : "\nNo settings are needed.\n");
+    json_array_foreach (p->advice, i, item)
+        (void)dc_buf_addf(
+            page, "  # %s\n  kubectl annotate --overwrite storageclass %s %s=%s\n",
+            dc_json_text_or_empty(item, "reason"), dc_name(p->class),
+            dc_json_text_or_empty(item, "annotation"), dc_json_text_or_empty(item, "value"));
+    json_array_foreach (p->kept, i, item)
+        (void)dc_buf_addf(page, "%s  %s\n", i == 0 ? "\nRetained, for you to remove:\n" : "",
+                          json_string_value(item));
+}
+
+int proof_print(struct proof *p, struct dc_err *err)
+{
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
+
+    if (p->settings->output == CLI_OUTPUT_JSON) {
+        add_json(p, &page);
+    } else {
+        add_traits(p, &page);
+        add_advice(p, &page);
+    }
+    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "report") : cli_print(page.data, err);
+}

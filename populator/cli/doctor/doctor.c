@@ -1,0 +1,413 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/doctor/doctor.c - decant doctor: reads the state of the installation, runs the checks and
+ * prints the findings.
+ */
+#include "cli/commands.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/time/clock.h"
+#include "cli/common/find_installation.h"
+#include "cli/common/text_output.h"
+#include "cli/doctor/check.h"
+#include "cli/doctor/class_test/class_test.h"
+#include "cli/doctor/observe_stuck_objects.h"
+#include "cli/doctor/support/bundle.h"
+#include "kube/yaml_parse.h"
+#include "runtime/names.h"
+
+#define PODS "app.kubernetes.io/name in (decant-node,decant-controller,decant-gateway)"
+
+/* Find the controller's Deployment by label, because installers may rename it. */
+static void ask_deployment(struct cli_session *session, struct cli_observation *s)
+{
+    struct cli_question *q = &s->object[CLI_DEPLOYMENT];
+    const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_DEPLOYMENT, .ns = s->ns},
+                                         .label_selector = CLI_CONTROLLER_SELECTOR};
+    dc_autojson json_t *found = NULL;
+
+    q->answer = cli_list(session, &list, &found, &q->err);
+    if (q->answer == DC_KUBE_DONE && json_array_size(found) == 0)
+        q->answer = DC_KUBE_NOT_FOUND;
+    else if (q->answer == DC_KUBE_DONE)
+        q->body = json_incref(json_array_get(found, 0));
+}
+
+static void ask_objects(struct cli_session *session, struct cli_observation *s)
+{
+    const struct dc_kube_ref refs[CLI_DEPLOYMENT] = {
+        [CLI_WEBHOOKS] = {DC_KUBE_MUTATINGWEBHOOK, NULL, DC_UPLOAD_WEBHOOK, NULL},
+        [CLI_UPLOAD_API] = {DC_KUBE_APISERVICE, NULL, DC_UPLOAD_API_SERVICE, NULL},
+        [CLI_NS_SYSTEM] = {DC_KUBE_NAMESPACE, NULL, s->ns, NULL},
+        [CLI_NS_VOLUMES] = {DC_KUBE_NAMESPACE, NULL, s->volumes_ns, NULL},
+        [CLI_LEASE] = {DC_KUBE_LEASE, s->ns, "decant-controller", NULL},
+        [CLI_SECRET_CONTROLLER] = {DC_KUBE_SECRET, s->ns, "decant-controller-tls", NULL},
+        [CLI_SECRET_NODE] = {DC_KUBE_SECRET, s->ns, "decant-node-tls", NULL},
+        [CLI_SECRET_GATEWAY] = {DC_KUBE_SECRET, s->ns, "decant-gateway-tls", NULL},
+        [CLI_WORKER_TEMPLATE] = {DC_KUBE_PODTEMPLATE, s->ns, "decant-worker", NULL},
+    };
+
+    for (size_t i = 0; i < CLI_DEPLOYMENT; i++)
+        s->object[i].request = (struct dc_kube_request){.verb = DC_KUBE_GET, .ref = refs[i]};
+    cli_ask(session, s->object, CLI_DEPLOYMENT);
+}
+
+static void ask_lists(struct cli_session *session, struct cli_observation *s)
+{
+    const struct dc_kube_request lists[CLI_PLUGIN_PODS] = {
+        [CLI_PODS] = {.ref = {.kind = DC_KUBE_POD, .ns = s->ns}, .label_selector = PODS},
+        [CLI_NODES] = {.ref.kind = DC_KUBE_NODE},
+        [CLI_CLASSES] = {.ref.kind = DC_KUBE_STORAGECLASS},
+        [CLI_DRIVERS] = {.ref.kind = DC_KUBE_CSIDRIVER},
+        [CLI_CLAIMS] = {.ref.kind = DC_KUBE_PVC},
+        [CLI_VOLUMES] = {.ref.kind = DC_KUBE_PV},
+        [CLI_POPULATIONS] = {.ref.kind = DC_KUBE_POPULATION},
+        [CLI_CSINODES] = {.ref.kind = DC_KUBE_CSINODE},
+        [CLI_DAEMONSETS] = {.ref.kind = DC_KUBE_DAEMONSET},
+        [CLI_BUNDLE_PODS] = {.ref.kind = DC_KUBE_POD, .label_selector = DC_LABEL_BUNDLE},
+    };
+
+    for (size_t i = 0; i < CLI_PLUGIN_PODS; i++)
+        s->list[i].answer = cli_list(session, &lists[i], &s->list[i].body, &s->list[i].err);
+}
+
+/*
+ * Return the DaemonSet's matchLabels as "key=value,...", or NULL if it has none or memory runs
+ * out.
+ */
+static char *selector_of(const json_t *daemonset)
+{
+    json_t *labels = dc_json_at(daemonset, "spec.selector.matchLabels"), *value;
+    dc_autobuf struct dc_buf text = DC_BUF(4096);
+    const char *key;
+
+    json_object_foreach (labels, key, value)
+        (void)dc_buf_addf(&text, "%s%s=%s", text.len ? "," : "", key, json_string_value(value));
+    return dc_buf_steal(&text);
+}
+
+/* List the pods of CSI node plugins by selector, since listing all pods could be expensive. */
+static void ask_plugin_pods(struct cli_session *session, struct cli_observation *s)
+{
+    struct cli_question *all = &s->list[CLI_PLUGIN_PODS];
+    const json_t *daemonset;
+    size_t i;
+
+    *all = (struct cli_question){.answer = DC_KUBE_DONE, .body = json_array()};
+    json_array_foreach (s->list[CLI_DAEMONSETS].body, i, daemonset) {
+        if (!cli_is_plugin(daemonset))
+            continue;
+        dc_autofree char *selector = selector_of(daemonset);
+        const struct dc_kube_request list = {
+            .ref = {.kind = DC_KUBE_POD,
+                    .ns = dc_json_text_or_empty(daemonset, "metadata.namespace")},
+            .label_selector = selector};
+        dc_autojson json_t *pods = NULL;
+        struct dc_err err = {0};
+        const enum dc_kube_answer answer = cli_list(session, &list, &pods, &err);
+
+        if (answer == DC_KUBE_DONE) {
+            (void)json_array_extend(all->body, pods);
+        } else {
+            all->answer = answer;
+            all->err = err;
+        }
+    }
+}
+
+/* Timeout for querying an agent. Not every API server can reach pods. */
+enum { AGENT_MS = 5000 };
+
+/*
+ * Query each agent's sandbox status through the API server's pod proxy. Agents cannot publish
+ * it, because they have no Kubernetes permissions.
+ */
+static int ask_confinement(struct cli_session *session, struct cli_observation *s,
+                           struct dc_err *err)
+{
+    const size_t pods = json_array_size(s->list[CLI_PODS].body);
+    /* Keeps the names alive until the requests finish. */
+    dc_autojson json_t *names = json_array();
+    const json_t *pod;
+    size_t i, n = 0;
+
+    if (pods == 0)
+        return 0;
+    dc_autofree struct cli_question *asked = calloc(pods, sizeof *asked);
+    s->confinement = calloc(pods, sizeof *s->confinement);
+    if (!asked || !s->confinement)
+        return dc_fail(err, DC_NO_MEMORY, 0, "questions to the agents");
+    json_array_foreach (s->list[CLI_PODS].body, i, pod) {
+        const long long port = cli_confinement_port(pod);
+
+        if (port == 0)
+            continue;
+        json_t *name =
+            json_sprintf("%s:%lld", dc_json_text_or_empty(pod, "metadata.name"), port);
+        if (json_array_append_new(names, name) != 0)
+            return dc_fail(err, DC_NO_MEMORY, 0, "questions to the agents");
+        asked[n++].request = (struct dc_kube_request){
+            .verb = DC_KUBE_GET,
+            .ref = {DC_KUBE_POD, s->ns, json_string_value(name), "proxy/confinement"},
+            .timeout_ms = AGENT_MS};
+    }
+    if (n > 0)
+        cli_ask(session, asked, n);
+    n = 0;
+    json_array_foreach (s->list[CLI_PODS].body, i, pod)
+        if (cli_confinement_port(pod) != 0)
+            s->confinement[i] = asked[n++];
+    return 0;
+}
+
+static int ask_rights(struct cli_session *session, struct cli_observation *s,
+                      struct dc_err *err)
+{
+    dc_autojson json_t *bodies = json_array(); /* Keeps the request bodies alive. */
+
+    if (cli_rights_read(s->ns, s->volumes_ns, s->object[CLI_DEPLOYMENT].body, &s->rights,
+                        err) != 0)
+        return -1;
+    s->right = calloc(s->rights.n, sizeof *s->right);
+    for (size_t i = 0; s->right && i < s->rights.n; i++) {
+        json_t *body = cli_right_review(&s->rights.right[i], s->ns);
+
+        if (!body || json_array_append_new(bodies, body) != 0)
+            return dc_fail(err, DC_NO_MEMORY, 0, "access reviews");
+        s->right[i].request = (struct dc_kube_request){
+            .verb = DC_KUBE_CREATE, .ref.kind = DC_KUBE_SUBJECTACCESSREVIEW, .body = body};
+    }
+    if (!s->right)
+        return dc_fail(err, DC_NO_MEMORY, 0, "access reviews");
+    cli_ask(session, s->right, s->rights.n);
+    return 0;
+}
+
+static int ask_crds(struct cli_session *session, struct cli_observation *s, struct dc_err *err)
+{
+    if (dc_yaml_parse_all(cli_crds, strlen(cli_crds), &s->crd_manifests, err) != 0)
+        return dc_wrap(err, "the CRDs of this version");
+    for (enum dc_kube_kind kind = 0; kind < DC_KUBE_KINDS; kind++) {
+        const char *name = dc_json_str(cli_crd_manifest(s, kind), "metadata.name");
+
+        s->crd[kind].request = (struct dc_kube_request){.verb = DC_KUBE_GET,
+                                                        .ref = {DC_KUBE_CRD, NULL, name, NULL}};
+        if (name)
+            cli_ask(session, &s->crd[kind], 1);
+    }
+    return 0;
+}
+
+static int ask_parts(struct cli_session *session, struct cli_observation *s, struct dc_err *err)
+{
+    dc_autojson json_t *bodies = json_array(); /* Keeps the request bodies alive. */
+
+    for (size_t i = 0; i < CLI_PARTS; i++) {
+        const struct dc_kube_resource *r = dc_kube_resource(cli_parts[i].role_kind);
+        const struct cli_right right = {.account = "decant-controller",
+                                        .group = r->group,
+                                        .resource = r->plural,
+                                        .verb = "list"};
+        json_t *body = cli_right_review(&right, s->ns);
+
+        if (json_array_append_new(bodies, body) != 0)
+            return dc_fail(err, DC_NO_MEMORY, 0, "access reviews");
+        s->part_right[i].request = (struct dc_kube_request){
+            .verb = DC_KUBE_CREATE, .ref.kind = DC_KUBE_SUBJECTACCESSREVIEW, .body = body};
+    }
+    cli_ask(session, s->part_right, CLI_PARTS);
+    return 0;
+}
+
+static void observed_done(struct cli_observation *s)
+{
+    json_decref(s->crd_manifests);
+    for (size_t i = 0; i < DC_KUBE_KINDS; i++)
+        cli_question_done(&s->crd[i]);
+    for (size_t i = 0; i < CLI_PARTS; i++)
+        cli_question_done(&s->part_right[i]);
+    for (size_t i = 0; i < CLI_OBJECTS; i++)
+        cli_question_done(&s->object[i]);
+    for (size_t i = 0; s->confinement && i < json_array_size(s->list[CLI_PODS].body); i++)
+        cli_question_done(&s->confinement[i]);
+    free(s->confinement);
+    for (size_t i = 0; i < CLI_LISTS; i++)
+        cli_question_done(&s->list[i]);
+    for (size_t i = 0; s->right && i < s->rights.n; i++)
+        cli_question_done(&s->right[i]);
+    free(s->right);
+    cli_rights_done(&s->rights);
+    cli_observed_stuck_done(s);
+}
+
+/*
+ * Read everything that the checks need. An unreachable API server is an error, not a finding
+ * about Decant.
+ */
+static int observe_cluster(struct cli_session *session, struct cli_observation *s,
+                           struct dc_err *err)
+{
+    ask_objects(session, s);
+    if (s->object[CLI_NS_SYSTEM].answer == DC_KUBE_UNKNOWN) {
+        *err = s->object[CLI_NS_SYSTEM].err;
+        return -1;
+    }
+    ask_lists(session, s);
+    ask_plugin_pods(session, s);
+    cli_observe_stuck(session, s);
+    if (ask_crds(session, s, err) != 0 || ask_parts(session, s, err) != 0 ||
+        ask_confinement(session, s, err) != 0 || ask_rights(session, s, err) != 0)
+        return -1;
+    return session->interrupted ? dc_fail(err, DC_CANCELLED, 0, "interrupted") : 0;
+}
+
+/* --- Locating and checking the installation --- */
+
+static bool is_missing(struct cli_session *session, const char *ns)
+{
+    struct cli_question q = {.request.ref = {DC_KUBE_NAMESPACE, NULL, ns, NULL}};
+
+    cli_ask(session, &q, 1);
+    cli_question_done(&q);
+    return q.answer == DC_KUBE_NOT_FOUND;
+}
+
+static void find_none(struct cli_session *session, const struct cli_settings *settings,
+                      const struct cli_installs *all, struct cli_findings *f)
+{
+    dc_autofree char *elsewhere = cli_installs_text(all);
+
+    if (all->n > 0)
+        cli_add_finding(f, CLI_WRONG, "install", NULL,
+                        "namespace %s %s; Decant is installed in %s", settings->ns,
+                        is_missing(session, settings->ns) ? "does not exist" : "has no Decant",
+                        elsewhere ? elsewhere : "another one");
+    else
+        cli_add_finding(f, CLI_WRONG, "install", NULL,
+                        "Decant is not installed on this cluster: push its images with "
+                        "deploy/image/build --push, which prints how to install them");
+    if (all->n == 0 && !all->unsure)
+        cli_check_leftovers(session, f);
+}
+
+/*
+ * Set *ret to Decant's namespace, which the caller frees. If there is no installation or
+ * several, add a finding instead. If the user lacks permission to search, assume --namespace or
+ * decant-system.
+ */
+static int find_ns(struct cli_session *session, const struct cli_settings *settings, char **ret,
+                   struct cli_findings *f, struct dc_err *err)
+{
+    DC_AUTO(cli_installs_done) struct cli_installs here = {0}, all = {0};
+
+    if (settings->ns && cli_locate(session, settings->ns, &here, err) != 0)
+        return -1;
+    if (here.n == 0 && !here.unsure && cli_locate(session, NULL, &all, err) != 0)
+        return -1;
+    dc_autofree char *names = cli_installs_text(&all);
+    if (settings->ns && (here.n > 0 || here.unsure))
+        *ret = strdup(settings->ns);
+    else if (!settings->ns && (all.n == 1 || all.unsure))
+        *ret = strdup(all.n == 1 ? all.ns[0] : "decant-system");
+    else if (!settings->ns && all.n > 1)
+        cli_add_finding(
+            f, CLI_WRONG, "install",
+            "keep only one, because each handles all PVCs; --namespace NAME checks one of them",
+            "Decant is installed in several namespaces: %s", names ? names : "");
+    else
+        find_none(session, settings, &all, f);
+    return *ret || f->n > 0 ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "namespace");
+}
+
+static void run_checks(const struct cli_observation *s, struct cli_findings *f)
+{
+    static void (*const checks[])(const struct cli_observation *s, struct cli_findings *f) = {
+        cli_check_crds,     cli_check_namespaces,  cli_check_rights,   cli_check_controller,
+        cli_check_parts,    cli_check_webhooks,    cli_check_gateways, cli_check_agents,
+        cli_check_bundles,  cli_check_confinement, cli_check_tls,      cli_check_drivers,
+        cli_check_plugins,  cli_check_devices,     cli_check_claims,   cli_check_kept_volumes,
+        cli_check_rollouts, cli_check_stuck,
+    };
+
+    for (size_t i = 0; i < DC_LEN(checks); i++)
+        checks[i](s, f);
+}
+
+static int print_findings(const struct cli_findings *f, enum cli_output output,
+                          struct dc_err *err)
+{
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
+    unsigned columns, lines;
+
+    cli_terminal(&columns, &lines);
+    if (output == CLI_OUTPUT_JSON)
+        return cli_print_json(cli_findings_json(f), err);
+    cli_findings_text(f, columns, &page);
+    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "findings") : cli_print(page.data, err);
+}
+
+static enum copy_exit report_findings(struct cli_session *session,
+                                      const struct cli_observation *s,
+                                      const struct cli_findings *f, struct dc_err *err)
+{
+    if (print_findings(f, (enum cli_output)session->settings->output, err) == 0 &&
+        session->settings->file)
+        (void)cli_write_support_bundle(
+            session, s->ns, s->volumes_ns ? s->volumes_ns : cli_get_volumes_ns(NULL), f, err);
+    return cli_findings_count(f, CLI_WRONG) > 0 ? COPY_EXIT_WRONG : COPY_EXIT_OK;
+}
+
+/* Run the checks and return the exit code, which is valid only if `err` is not set. */
+static enum copy_exit examine_cluster(struct cli_session *session,
+                                      const struct cli_settings *settings,
+                                      struct cli_findings *f, struct dc_err *err)
+{
+    DC_AUTO(observed_done)
+    struct cli_observation s = {.now_ms = dc_clock_wall_ms(),
+                                .patience_s = settings->patience_s};
+    dc_autofree char *ns = NULL;
+
+    if (find_ns(session, settings, &ns, f, err) != 0)
+        return COPY_EXIT_CLUSTER;
+    if (!ns)
+        return report_findings(session, &s, f, err);
+    s.ns = ns;
+    ask_deployment(session, &s);
+    s.volumes_ns = settings->volumes_ns ? settings->volumes_ns
+                                        : cli_get_volumes_ns(s.object[CLI_DEPLOYMENT].body);
+    if (settings->storage_class)
+        return cli_prove_class(session, settings, ns, s.volumes_ns, err);
+    if (observe_cluster(session, &s, err) != 0)
+        return COPY_EXIT_CLUSTER;
+    run_checks(&s, f);
+    return report_findings(session, &s, f, err);
+}
+
+enum copy_exit cli_doctor(const struct cli_settings *settings)
+{
+    dc_autofree struct cli_findings *f = calloc(1, sizeof *f);
+    struct cli_session session = {0};
+    enum copy_exit code = COPY_EXIT_OK;
+    struct dc_err err = {0};
+
+    if (settings->file && settings->storage_class) {
+        fprintf(stderr,
+                "decant doctor: --support-bundle cannot be combined with --storage-class\n");
+        return COPY_EXIT_USAGE;
+    }
+    if (!f)
+        (void)dc_fail(&err, DC_NO_MEMORY, 0, "findings");
+    else if (cli_session_open(&session, settings, &err) == 0)
+        code = examine_cluster(&session, settings, f, &err);
+    if (f)
+        cli_findings_done(f);
+    cli_session_close(&session);
+    if (err.kind == DC_OK)
+        return code;
+    fprintf(stderr, "decant doctor: %s\n", err.msg);
+    return cli_exit_of(&err);
+}

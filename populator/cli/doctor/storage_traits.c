@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/doctor/storage_traits.c - shows and validates the storage traits of a StorageClass. */
+#include "cli/doctor/storage_traits.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "kube/object.h"
+#include "runtime/storage/traits.h"
+
+/* Describe the valid values of an annotation. Returns NULL if it is already set to one. */
+static const char *describe_expected_value(const json_t *class, const char *key)
+{
+    unsigned limit;
+
+    if (strcmp(key, DC_NOTE_MAX_SNAPSHOTS) == 0)
+        return dc_get_declared_snapshot_limit(class, &limit) ? NULL
+                                                             : "a number, or 0 for no limit";
+    if (strcmp(key, DC_NOTE_ACCESS_MODES) == 0)
+        return dc_parse_access_modes(dc_json_annotation(class, key))
+                   ? NULL
+                   : "a list such as ReadWriteOnce,ReadOnlyMany";
+    return dc_is_declared(class, key, "true") || dc_is_declared(class, key, "false")
+               ? NULL
+               : "true or false";
+}
+
+void cli_check_trait_annotations(const json_t *class, struct cli_findings *f)
+{
+    static const char *const keys[] = {
+        DC_NOTE_OUTLIVES_NODES,        DC_NOTE_DETACH_STOPS_WRITES,
+        DC_NOTE_SNAPSHOTS_CROSS_ZONES, DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME,
+        DC_NOTE_MAX_SNAPSHOTS,         DC_NOTE_ACCESS_MODES};
+
+    for (size_t i = 0; i < DC_LEN(keys); i++) {
+        const char *value = dc_json_annotation(class, keys[i]);
+        const char *expected = describe_expected_value(class, keys[i]);
+
+        if (value && expected)
+            cli_add_finding(f, CLI_NOTE, "drivers", "correct or remove the annotation",
+                            "StorageClass %s: %s is \"%.40s\"; expected %s", dc_name(class),
+                            keys[i], value, expected);
+    }
+}
+
+struct trait {
+    const char *name, *value;
+    /* Whether the value differs from that of an unknown driver. */
+    bool is_set;
+    const char *source, *annotation;
+};
+
+static json_t *describe_source(const json_t *class, const struct trait *trait,
+                               const char *driver_source)
+{
+    if (trait->annotation && !describe_expected_value(class, trait->annotation))
+        return json_sprintf("annotation %s", trait->annotation);
+    if (trait->source)
+        return json_string(trait->source);
+    return json_string(trait->is_set && driver_source ? driver_source : "default");
+}
+
+static const char *format_bool(bool value)
+{
+    return value ? "true" : "false";
+}
+
+json_t *cli_describe_traits(const json_t *class)
+{
+    static const char *const lifetimes[] = {[DC_LIFETIME_BY_AFFINITY] = "unknown",
+                                            [DC_OUTLIVES_NODES] = "true",
+                                            [DC_LOST_WITH_NODE] = "false"};
+    static const char *const spaces[] = {[DC_SPACE_UNKNOWN] = "unknown",
+                                         [DC_SPACE_ERASED] = "erased",
+                                         [DC_SPACE_ZEROS] = "zeros"};
+    /* Indexed by the bits of enum dc_access_mode. */
+    static const char *const modes[] = {"unknown", "RWO",     "ROX",     "RWO,ROX",
+                                        "RWX",     "RWO,RWX", "ROX,RWX", "RWO,ROX,RWX"};
+    const struct dc_storage_traits t = dc_class_traits(class);
+    dc_autojson json_t *items = json_array();
+    char limit[16] = "none";
+
+    if (t.max_snapshots > 0)
+        (void)snprintf(limit, sizeof limit, "%u", t.max_snapshots);
+    const struct trait traits[] = {
+        {"outlives-nodes", lifetimes[t.lifetime], t.lifetime != DC_LIFETIME_BY_AFFINITY,
+         t.sources.lifetime, DC_NOTE_OUTLIVES_NODES},
+        {"new-space", spaces[t.new_space], t.new_space != DC_SPACE_UNKNOWN, t.sources.new_space,
+         DC_NOTE_ZEROED},
+        {"block-access-modes", modes[t.block_modes], t.block_modes != 0, t.sources.modes,
+         DC_NOTE_ACCESS_MODES},
+        {"filesystem-access-modes", modes[t.filesystem_modes], t.filesystem_modes != 0,
+         t.sources.modes, DC_NOTE_ACCESS_MODES},
+        {"snapshots-cross-zones", format_bool(t.snapshots_cross_zones), t.snapshots_cross_zones,
+         t.sources.cross_zones, DC_NOTE_SNAPSHOTS_CROSS_ZONES},
+        {"snapshots-outlive-volume", format_bool(t.snapshots_outlive_volume),
+         t.snapshots_outlive_volume, t.sources.outlive_volume,
+         DC_NOTE_SNAPSHOTS_OUTLIVE_VOLUME},
+        {"max-snapshots", limit, t.max_snapshots > 0, t.sources.max_snapshots,
+         DC_NOTE_MAX_SNAPSHOTS},
+        {"background-restores", format_bool(!t.restores_at_once), t.restores_at_once,
+         t.sources.restores, DC_NOTE_BACKGROUND_RESTORES},
+        {"same-size-restores", format_bool(t.restores_same_size), t.restores_same_size,
+         t.sources.restores, NULL},
+        {"exact-restores", format_bool(!t.restores_lose_metadata), t.restores_lose_metadata,
+         NULL, DC_NOTE_EXACT_RESTORES},
+    };
+
+    for (size_t i = 0; i < DC_LEN(traits); i++)
+        if (json_array_append_new(items,
+                                  json_pack("{ss ss so}", "trait", traits[i].name, "value",
+                                            traits[i].value, "source",
+                                            describe_source(class, &traits[i], t.source))) != 0)
+            return NULL;
+    return dc_steal(items);
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/populate/clone.c - decant clone: copy a PVC or a VolumeSnapshot to a new PVC. */
+#include <string.h>
+
+#include "base/num.h"
+#include "cli/commands.h"
+#include "cli/common/object_name.h"
+#include "cli/populate/populate.h"
+
+/* The PVC that a VolumeSnapshot was taken of, or NULL if it cannot be read. */
+static json_t *find_snapshot_claim(struct cli_session *s, const char *ns,
+                                   const json_t *snapshot)
+{
+    const struct dc_kube_request get = {
+        .ref = {DC_KUBE_PVC, ns, dc_json_str(snapshot, "spec.source.persistentVolumeClaimName"),
+                NULL}};
+    json_t *claim = NULL;
+
+    if (get.ref.name)
+        (void)cli_ask_one(s, &get, &claim, &(struct dc_err){0});
+    return claim;
+}
+
+static uint64_t get_source_size(const json_t *source)
+{
+    const uint64_t actual = DC_MAX(dc_json_quantity(source, "status.capacity.storage"),
+                                   dc_json_quantity(source, "status.restoreSize"));
+
+    return DC_MAX(actual, dc_json_quantity(source, "spec.resources.requests.storage"));
+}
+
+/*
+ * Derive the new PVC's size, volume mode and StorageClass from the source. A ReferenceGrant
+ * does not let the user read the source, so options can supply these instead.
+ */
+static int plan_copy(struct cli_population *p, struct dc_kube_ref ref, struct dc_err *err)
+{
+    struct cli_session *s = &p->session;
+    const struct cli_settings *o = s->settings;
+    dc_autojson json_t *source = NULL;
+    const enum dc_kube_answer answer =
+        cli_ask_one(s, &(struct dc_kube_request){.ref = ref}, &source, err);
+
+    if (answer != DC_KUBE_DONE && answer != DC_KUBE_DENIED && !(o->dry_run && o->size > 0))
+        return -1;
+    dc_err_clear(err);
+    dc_autojson json_t *claim =
+        ref.kind == DC_KUBE_PVC ? json_incref(source) : find_snapshot_claim(s, ref.ns, source);
+    const char *class = dc_json_text_or_empty(claim, "spec.storageClassName");
+    const bool from_block = dc_json_text_is(claim, "spec.volumeMode", "Block");
+    const uint64_t bytes = get_source_size(source);
+    if ((!claim && o->volume_mode == CLI_MODE_AUTO) || (bytes == 0 && o->size == 0))
+        return dc_fail(
+            err, DC_PRECONDITION, 0,
+            "cannot read the size and volume mode of %s/%s. Set --size and --volume-mode",
+            ref.ns, ref.name);
+    p->pvc.block = from_block;
+    if (cli_plan_pvc(s, class[0] ? class : NULL, &p->pvc, err) != 0)
+        return -1;
+    if (p->pvc.bytes == 0)
+        p->pvc.bytes = from_block && !p->pvc.block ? cli_choose_pvc_size(bytes, false) : bytes;
+    return 0;
+}
+
+static int run_clone(struct cli_population *p, struct dc_err *err)
+{
+    const struct cli_settings *s = p->session.settings;
+    const char *path = cli_strip_kind(s->object, DC_KUBE_SNAPSHOT), *slash = strchr(path, '/');
+    const char *name = slash ? slash + 1 : path;
+    dc_autofree char *prefix = strndup(path, strcspn(path, "/"));
+    const char *ns = slash ? prefix : s->source_ns;
+    const struct dc_kube_ref ref = {path == s->object ? DC_KUBE_PVC : DC_KUBE_SNAPSHOT,
+                                    ns ? ns : p->session.ns, name, NULL};
+    dc_autojson json_t *spec =
+        json_pack("{s{ss ss* ss}}", "source", "kind", dc_kube_resource(ref.kind)->kind,
+                  "namespace", ns, "name", name);
+
+    if (!prefix)
+        return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
+    p->code = COPY_EXIT_USAGE;
+    if (!dc_kube_is_name(name) || !prefix[0])
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s is not PVC, NAMESPACE/PVC or volumesnapshot/NAME", s->object);
+    if (s->source_ns && strcmp(s->source_ns, ref.ns) != 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "%s already specifies a namespace. Remove --source-namespace",
+                       s->object);
+    if (ref.kind == DC_KUBE_PVC && strcmp(name, s->claim) == 0 &&
+        strcmp(ref.ns, p->session.ns) == 0)
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "moving a PVC under its own name is not supported. Choose another name for --to");
+    p->code = COPY_EXIT_OK;
+    p->spec = spec;
+    return plan_copy(p, ref, err) == 0 ? cli_populate(p, err) : -1;
+}
+
+enum copy_exit cli_clone(const struct cli_settings *s)
+{
+    struct cli_population p = {.pvc.source_kind = DC_KUBE_CLONE};
+    struct dc_err err = {0};
+
+    if (cli_session_open(&p.session, s, &err) == 0)
+        (void)run_clone(&p, &err);
+    return cli_finish(&p.session, p.code, &err);
+}

@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/protect/backup_now.c - decant backup: sets spec.backupRequest of a scheduled
+ * WorkloadSnapshot, and can wait until the new snapshot is stored.
+ */
+#include "cli/commands.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/time/clock.h"
+#include "cli/common/cluster_session.h"
+#include "runtime/schedule/scheduled_snapshot.h"
+
+#define TRIES 5 /* Maximum attempts when the update conflicts with another writer. */
+
+/* --- Progress of the backup --- */
+
+static const char *get_message(const json_t *object, const char *type)
+{
+    return dc_json_text_or_empty(
+        dc_json_find(dc_json_at(object, "status.conditions"), "type", type), "message");
+}
+
+static enum cli_progress follow_snapshot(const json_t *schedule, const char *name,
+                                         const json_t *snapshot, struct dc_buf *text)
+{
+    if (!dc_json_at(snapshot, "status.schedule")) {
+        const bool is_starting = dc_json_text_is(schedule, "status.startingSnapshot", name);
+
+        (void)dc_buf_addf(text, "snapshot %s %s%s", name,
+                          is_starting ? "is being created; the schedule reports: "
+                                      : "was deleted",
+                          is_starting ? get_message(schedule, "Scheduled") : "");
+        return is_starting ? CLI_WAITS : CLI_FAILED;
+    }
+    const char *missing = dc_snapshot_missing_claim(snapshot);
+    if (dc_json_bool(snapshot, "status.readyToUse") && missing) {
+        (void)dc_buf_addf(text, "snapshot %s lacks PVC %s; see its status.excludedVolumes",
+                          name, missing);
+        return CLI_FAILED;
+    }
+    if (dc_json_bool(snapshot, "status.readyToUse"))
+        return CLI_DONE;
+    (void)dc_buf_addf(text, "snapshot %s: %s", name, get_message(snapshot, "Ready"));
+    return dc_json_text_is(snapshot, "status.phase", "Failed") ||
+                   dc_json_text_is(snapshot, "status.phase", "Succeeded")
+               ? CLI_FAILED
+               : CLI_WAITS;
+}
+
+static bool is_export_of(const json_t *export, const json_t *schedule)
+{
+    return dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot") &&
+           dc_json_text_is(export, "spec.source.name",
+                           dc_json_text_or_empty(schedule, "metadata.name")) &&
+           dc_json_at(export, "spec.destination") && !dc_json_is_deleting(export);
+}
+
+/*
+ * Whether the export reports a permanent problem with its destination. Waiting does not help,
+ * because the destination is immutable.
+ */
+static bool has_unusable_destination(const json_t *export, const char *snapshot)
+{
+    const json_t *ready = cli_get_condition(export, "Ready");
+    const char *storing = dc_json_str(export, "status.storing.name");
+    /* If the prefix of an earlier snapshot is taken, the export skips only that snapshot. */
+    const bool is_about_another = storing && strcmp(storing, snapshot) != 0;
+
+    return (dc_json_text_is(ready, "reason", "FolderTaken") && !is_about_another) ||
+           dc_json_text_is(ready, "reason", "InvalidDestination");
+}
+
+enum cli_progress cli_backup_progress(const json_t *schedule, const char *name,
+                                      const json_t *snapshot, const json_t *exports,
+                                      struct dc_buf *text)
+{
+    const json_t *export;
+    size_t i, stored = 0;
+
+    json_array_foreach (exports, i, export) {
+        const json_t *entry =
+            dc_json_find(dc_json_at(export, "status.snapshots"), "name", name);
+
+        if (!is_export_of(export, schedule))
+            continue;
+        if (entry && json_array_size(json_object_get(entry, "missingVolumes")) == 0) {
+            stored++;
+            continue;
+        }
+        const enum cli_progress taken = follow_snapshot(schedule, name, snapshot, text);
+        if (taken != CLI_DONE)
+            return taken;
+        const bool is_blocked = has_unusable_destination(export, name);
+        const bool is_awaited = dc_scheduled_is_awaited(export, snapshot);
+        (void)dc_buf_addf(text, "VolumeExport %s %s %s: %s",
+                          dc_json_text_or_empty(export, "metadata.name"),
+                          is_blocked   ? "cannot store"
+                          : is_awaited ? "has yet to store"
+                                       : "has left out",
+                          name, get_message(export, "Ready"));
+        return is_awaited && !is_blocked ? CLI_WAITS : CLI_FAILED;
+    }
+    const enum cli_progress all =
+        stored > 0 ? CLI_DONE : follow_snapshot(schedule, name, snapshot, text);
+    if (all == CLI_DONE)
+        (void)dc_buf_addf(text,
+                          stored > 0
+                              ? "backup %s is stored"
+                              : "snapshot %s is ready; no VolumeExport stores it in a bucket",
+                          name);
+    return all;
+}
+
+/* --- The command --- */
+
+struct request {
+    struct cli_session session;
+    const struct cli_settings *settings;
+    const char *ns;
+    /* The value of status.lastRequest.name before this request. */
+    char before[DC_SCHEDULED_NAME_SIZE];
+    /* Name of the new snapshot, or "" until it is known. */
+    char snapshot[DC_SCHEDULED_NAME_SIZE];
+};
+
+static enum dc_kube_answer read_snapshot(struct request *r, const char *name, json_t **ret,
+                                         struct dc_err *err)
+{
+    const struct dc_kube_request get = {.verb = DC_KUBE_GET,
+                                        .ref = {DC_KUBE_WORKLOADSNAPSHOT, r->ns, name, NULL}};
+
+    return cli_ask_one(&r->session, &get, ret, err);
+}
+
+/*
+ * Set spec.backupRequest to the current time. Another user may overwrite it, which is harmless:
+ * the snapshot for that request is also taken after this call.
+ */
+static int make_request(struct request *r, struct dc_err *err)
+{
+    enum dc_kube_answer answer = DC_KUBE_CONFLICT;
+    char now[DC_RFC3339_SIZE];
+
+    for (int i = 0; i < TRIES && answer == DC_KUBE_CONFLICT; i++) {
+        dc_autojson json_t *schedule = NULL;
+
+        dc_err_clear(err);
+        if (cli_get_optional(&r->session, DC_KUBE_WORKLOADSNAPSHOT, r->settings->object,
+                             &schedule, err) != 0)
+            return -1;
+        if (!schedule)
+            return dc_fail(err, DC_NOT_FOUND, 0,
+                           "there is no schedule named %s. To list schedules and their "
+                           "backups, run: kubectl decant snapshots %s",
+                           r->settings->object, r->session.scope);
+        if (!dc_json_str(schedule, "spec.schedule"))
+            return dc_fail(err, DC_BAD_INPUT, 0,
+                           "WorkloadSnapshot %s has no schedule. To list schedules, run: "
+                           "kubectl decant snapshots %s",
+                           r->settings->object, r->session.scope);
+        (void)snprintf(r->before, sizeof r->before, "%s",
+                       dc_json_text_or_empty(schedule, "status.lastRequest.name"));
+        dc_clock_rfc3339(dc_clock_wall_ms(), true, now);
+        answer = cli_set_spec(&r->session, DC_KUBE_WORKLOADSNAPSHOT, schedule, "backupRequest",
+                              json_string(now), err);
+    }
+    return answer == DC_KUBE_DONE ? 0 : -1;
+}
+
+static int read_progress(struct request *r, enum cli_progress *ret, struct dc_buf *text,
+                         struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_VOLUMEEXPORT, .ns = r->ns}};
+    dc_autojson json_t *schedule = NULL, *snapshot = NULL, *exports = NULL;
+
+    if (read_snapshot(r, r->settings->object, &schedule, err) != DC_KUBE_DONE)
+        return -1;
+    if (!r->snapshot[0] && !dc_json_text_is(schedule, "status.lastRequest.name", r->before))
+        (void)snprintf(r->snapshot, sizeof r->snapshot, "%s",
+                       dc_json_text_or_empty(schedule, "status.lastRequest.snapshotName"));
+    if (!r->snapshot[0]) {
+        const bool is_withdrawn = !dc_json_str(schedule, "spec.backupRequest");
+
+        (void)dc_buf_addf(text, "%s; the schedule reports: %s",
+                          is_withdrawn ? "the request was removed"
+                                       : "the snapshot has not begun",
+                          get_message(schedule, "Scheduled"));
+        *ret = is_withdrawn ? CLI_FAILED : CLI_WAITS;
+        return 0;
+    }
+    const enum dc_kube_answer answer = read_snapshot(r, r->snapshot, &snapshot, err);
+    if (answer != DC_KUBE_DONE && answer != DC_KUBE_NOT_FOUND)
+        return -1;
+    dc_err_clear(err);
+    if (cli_list(&r->session, &list, &exports, err) != DC_KUBE_DONE)
+        return -1;
+    *ret = cli_backup_progress(schedule, r->snapshot, snapshot, exports, text);
+    return 0;
+}
+
+static enum cli_progress check_backup(void *arg, struct dc_buf *state, struct dc_err *err)
+{
+    struct request *r = arg;
+    enum cli_progress progress = CLI_WAITS;
+
+    if (read_progress(r, &progress, state, err) != 0 ||
+        (progress != CLI_WAITS && cli_print_result(r->settings->output, r->snapshot,
+                                                   state->data ? state->data : "", err) != 0))
+        return CLI_FAILED;
+    return progress;
+}
+
+static int await_backup(struct request *r, enum cli_progress *ret, struct dc_err *err)
+{
+    cli_set_unfinished(
+        &r->session,
+        "The backup continues in the cluster. To check on it:\n  kubectl decant snapshots %s\n",
+        r->session.scope);
+    *ret = cli_wait(&r->session, check_backup, r, 0, err);
+    return err->kind == DC_OK ? 0 : -1;
+}
+
+enum copy_exit cli_backup_now(const struct cli_settings *settings)
+{
+    struct request r = {.settings = settings};
+    enum cli_progress progress = CLI_DONE;
+    struct dc_err err = {0};
+    int rc = cli_session_open(&r.session, settings, &err);
+
+    r.ns = settings->ns ? settings->ns : r.session.config.ns;
+    if (rc == 0)
+        rc = make_request(&r, &err);
+    if (rc == 0)
+        rc = settings->watch
+                 ? await_backup(&r, &progress, &err)
+                 : cli_print_result(settings->output, NULL, "a backup is requested", &err);
+    return cli_finish(&r.session,
+                      rc == 0 && progress != CLI_DONE ? COPY_EXIT_WRONG : COPY_EXIT_OK, &err);
+}

@@ -1,0 +1,367 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/protect/list_snapshots.c - decant snapshots: lists workload snapshots, and whether they
+ * can be restored.
+ *
+ * The fields are defined in deploy/crds/workloadsnapshots.yaml.
+ */
+#include "cli/commands.h"
+
+#include <ctype.h>
+#include <stdio.h>
+
+#include "base/num.h"
+#include "base/time/clock.h"
+#include "cli/common/cluster_session.h"
+#include "cli/common/text_output.h"
+
+#define NOTE_MAX (1u << 20)
+
+/*
+ * One row of the output. Strings are borrowed from the WorkloadSnapshot, and are "" if absent.
+ */
+struct snapshot {
+    const char *ns, *name, *phase, *reason, *message;
+    /* Age of the snapshot, or of a schedule's last successful snapshot; -1 if there is none. */
+    int64_t age_s;
+    size_t ready, volumes;
+    bool is_ready, is_schedule, is_held;
+};
+
+/* Return the seconds since the timestamp at `path`, or -1 if there is none. */
+static int64_t find_age(const json_t *object, const char *path, int64_t now_ms)
+{
+    int64_t ms;
+
+    return dc_clock_parse(dc_json_text_or_empty(object, path), &ms)
+               ? DC_MAX(now_ms - ms, 0) / 1000
+               : -1;
+}
+
+static json_t *make_age(int64_t age_s)
+{
+    return age_s < 0 ? json_null() : json_integer(age_s);
+}
+
+static struct snapshot read_snapshot(const json_t *object, int64_t now_ms)
+{
+    const json_t *status = json_object_get(object, "status"), *volume;
+    const bool is_schedule = dc_json_str(object, "spec.schedule") != NULL;
+    const json_t *condition = dc_json_find(json_object_get(status, "conditions"), "type",
+                                           is_schedule ? "Scheduled" : "Ready");
+    const json_t *volumes = json_object_get(status, "volumes");
+    const char *phase = dc_json_text_or_empty(status, "phase");
+    struct snapshot s = {
+        .ns = dc_json_text_or_empty(object, "metadata.namespace"),
+        .name = dc_json_text_or_empty(object, "metadata.name"),
+        .phase = phase[0] ? phase : "Pending",
+        .reason = dc_json_text_or_empty(condition, "reason"),
+        .message = condition ? dc_json_text_or_empty(condition, "message")
+                             : "no controller has reported on it yet",
+        .age_s = find_age(status, is_schedule ? "lastSuccessfulTime" : "creationTime", now_ms),
+        .is_schedule = is_schedule,
+        .is_held = dc_json_bool(object, "spec.hold"),
+        .volumes = json_array_size(volumes),
+        .is_ready = dc_json_bool(status, "readyToUse"),
+    };
+    size_t i;
+
+    json_array_foreach (volumes, i, volume)
+        s.ready += dc_json_bool(volume, "readyToUse");
+    return s;
+}
+
+/*
+ * Append the snapshot's source in kubectl's form, such as "statefulset/db", or say how its PVCs
+ * were selected.
+ */
+static void write_source(const json_t *object, struct dc_buf *ret)
+{
+    const char *kind = dc_json_text_or_empty(object, "spec.source.kind");
+    const char *name = dc_json_str(object, "spec.source.name");
+
+    for (; name && *kind; kind++)
+        (void)dc_buf_addf(ret, "%c", tolower((unsigned char)*kind));
+    if (name)
+        (void)dc_buf_addf(ret, "/%s", name);
+    else
+        (void)dc_buf_adds(ret, dc_json_at(object, "spec.source.names") ? "claims by name"
+                                                                       : "claims by label");
+}
+
+/* --- Schedules and their backups --- */
+
+static bool is_backup_of(const json_t *export, const struct snapshot *s)
+{
+    return dc_json_text_is(export, "metadata.namespace", s->ns) &&
+           dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot") &&
+           dc_json_text_is(export, "spec.source.name", s->name) &&
+           dc_json_at(export, "spec.destination");
+}
+
+/* Summarise the export's test restores (drills). Returns NULL if it has none. */
+static json_t *describe_drills(const json_t *export, int64_t now_ms)
+{
+    const json_t *proven =
+        dc_json_find(dc_json_at(export, "status.conditions"), "type", "Proven");
+
+    return proven ? json_pack("{so sb ss}", "age_seconds",
+                              make_age(find_age(export, "status.lastRestoreTime", now_ms)),
+                              "proven", dc_json_text_is(proven, "status", "True"), "message",
+                              dc_json_text_or_empty(proven, "message"))
+                  : NULL;
+}
+
+/* Return the problem that the export has found with the backups in its bucket, or NULL. */
+static const char *find_harm(const json_t *export)
+{
+    const json_t *intact =
+        dc_json_find(dc_json_at(export, "status.conditions"), "type", "Intact");
+
+    return dc_json_text_is(intact, "status", "False") ? dc_json_str(intact, "message") : NULL;
+}
+
+/* Return the names of the export's backups that have a hold, or NULL if there are none. */
+static json_t *list_held(const json_t *export)
+{
+    dc_autojson json_t *names = json_array();
+    const json_t *entry;
+    size_t i;
+
+    json_array_foreach (dc_json_at(export, "status.snapshots"), i, entry)
+        if (dc_json_str(entry, "hold"))
+            (void)json_array_append(names, json_object_get(entry, "name"));
+    return json_array_size(names) > 0 ? dc_steal(names) : NULL;
+}
+
+/*
+ * Summarise each VolumeExport that stores the schedule's snapshots in a bucket. Returns NULL if
+ * out of memory.
+ */
+static json_t *find_backups(const json_t *exports, const struct snapshot *s, int64_t now_ms)
+{
+    dc_autojson json_t *backups = json_array();
+    const json_t *export;
+    size_t i;
+
+    json_array_foreach (exports, i, export) {
+        const json_t *ready =
+            dc_json_find(dc_json_at(export, "status.conditions"), "type", "Ready");
+
+        if (is_backup_of(export, s) &&
+            json_array_append_new(
+                backups,
+                json_pack("{ss so sb ss so* so* ss*}", "name",
+                          dc_json_text_or_empty(export, "metadata.name"), "age_seconds",
+                          make_age(find_age(export, "status.lastBackupTime", now_ms)), "ready",
+                          dc_json_text_is(ready, "status", "True"), "message",
+                          dc_json_text_or_empty(ready, "message"), "drill",
+                          describe_drills(export, now_ms), "held", list_held(export), "problem",
+                          find_harm(export))) != 0)
+            return NULL;
+    }
+    return dc_steal(backups);
+}
+
+/*
+ * Append the age of a backup or test restore, and its message unless the boolean field named by
+ * `good` is true.
+ */
+static void write_age(const json_t *item, const char *good, const char *never,
+                      struct dc_buf *ret)
+{
+    const json_t *age_s = json_object_get(item, "age_seconds");
+    char age[CLI_AGE_TEXT];
+
+    if (json_is_integer(age_s))
+        (void)dc_buf_addf(ret, "%s ago", cli_age_text(json_integer_value(age_s), age));
+    else
+        (void)dc_buf_adds(ret, never);
+    if (!dc_json_bool(item, good) && !dc_json_text_is(item, "message", ""))
+        (void)dc_buf_addf(ret, " (%s)", dc_json_text_or_empty(item, "message"));
+}
+
+static void write_backup(const json_t *backup, struct dc_buf *ret)
+{
+    const json_t *drill = json_object_get(backup, "drill"), *held;
+    size_t i;
+
+    (void)dc_buf_addf(
+        ret, "; last backup by VolumeExport %s: ", dc_json_text_or_empty(backup, "name"));
+    write_age(backup, "ready", "none", ret);
+    if (dc_json_str(backup, "problem"))
+        (void)dc_buf_addf(ret, " (%s)", dc_json_str(backup, "problem"));
+    json_array_foreach (json_object_get(backup, "held"), i, held)
+        (void)dc_buf_addf(ret, "%s%s", i == 0 ? ", held there: " : ", ",
+                          json_string_value(held));
+    if (!drill)
+        return;
+    (void)dc_buf_adds(ret, ", last restored: ");
+    write_age(drill, "proven", "never", ret);
+}
+
+static json_t *make_schedule_note(const json_t *exports, const struct snapshot *s,
+                                  int64_t now_ms)
+{
+    dc_autojson json_t *backups = find_backups(exports, s, now_ms);
+    dc_autobuf struct dc_buf note = DC_BUF(NOTE_MAX);
+    const json_t *backup;
+    size_t i;
+
+    (void)dc_buf_adds(&note, s->message);
+    json_array_foreach (backups, i, backup)
+        write_backup(backup, &note);
+    return json_string(note.data ? note.data : "");
+}
+
+/* --- Single snapshots --- */
+
+/*
+ * Return the message of a warning in status.sourceIndications, or else that of the first entry.
+ */
+static const char *find_indication(const json_t *object)
+{
+    static const char *const warnings[] = {"PartialSnapshot", "QuiesceTimeout",
+                                           "HooksNotAllowed", "PreHookFailed",
+                                           "PostHookFailed"};
+    const json_t *all = dc_json_at(object, "status.sourceIndications"), *found = NULL;
+
+    for (size_t i = 0; i < DC_LEN(warnings) && !found; i++)
+        found = dc_json_find(all, "indication", warnings[i]);
+    return dc_json_text_or_empty(found ? found : json_array_get(all, 0), "message");
+}
+
+/* Return the text below a snapshot's row: its error, or else any caveat about its data. */
+static json_t *make_note(const json_t *object, const struct snapshot *s)
+{
+    const json_t *group = dc_json_at(object, "status.volumeGroupSnapshot");
+    const json_t *thaw = json_array_get(dc_json_at(object, "status.pendingThaws"), 0);
+    const char *text = find_indication(object);
+
+    if (thaw)
+        return json_sprintf("%s; %s may be frozen: %s", s->message,
+                            dc_json_text_or_empty(thaw, "name"),
+                            dc_json_text_or_empty(thaw, "message"));
+    if (!s->is_ready)
+        return json_string(s->message);
+    if (text[0] && dc_json_bool(group, "used"))
+        return json_sprintf("%s; all volumes are of the same moment", text);
+    if (text[0] && dc_json_text_is(group, "reason", "GroupSnapshotFailed"))
+        return json_sprintf("%s; %s", text, dc_json_text_or_empty(group, "message"));
+    return json_string(text);
+}
+
+/* --- Table and JSON output --- */
+
+static const char *name_state(const struct snapshot *s)
+{
+    if (s->is_schedule && s->reason[0])
+        return s->reason;
+    if (!s->is_ready)
+        return s->phase;
+    return s->is_held ? "Ready,Held" : "Ready";
+}
+
+void cli_snapshots_table(const struct cli_text *how, const json_t *snapshots,
+                         const json_t *exports, int64_t now_ms, struct dc_buf *out)
+{
+    static const char *const head[] = {"NAMESPACE", "SNAPSHOT", "SOURCE",
+                                       "AGE",       "VOLUMES",  "STATE"};
+    dc_autojson json_t *rows = json_array();
+    const json_t *object;
+    size_t i;
+
+    json_array_foreach (snapshots, i, object) {
+        const struct snapshot s = read_snapshot(object, now_ms);
+        dc_autobuf struct dc_buf source = DC_BUF(1024);
+        char age[CLI_AGE_TEXT];
+
+        write_source(object, &source);
+        (void)json_array_append_new(
+            rows, json_pack("[s s s s o o o]", s.ns, s.name, source.data ? source.data : "",
+                            s.age_s < 0 ? "-" : cli_age_text(s.age_s, age),
+                            s.is_schedule ? json_string("-")
+                                          : json_sprintf("%zu/%zu", s.ready, s.volumes),
+                            json_string(name_state(&s)),
+                            s.is_schedule ? make_schedule_note(exports, &s, now_ms)
+                                          : make_note(object, &s)));
+    }
+    cli_text_rows(how, head, DC_LEN(head), rows, out);
+}
+
+json_t *cli_snapshots_json(const json_t *snapshots, const json_t *exports, int64_t now_ms)
+{
+    dc_autojson json_t *items = json_array();
+    const json_t *object;
+    size_t i;
+
+    json_array_foreach (snapshots, i, object) {
+        const struct snapshot s = read_snapshot(object, now_ms);
+        json_t *item = json_pack(
+            "{ss ss sO so ss sb sI sI ss ss ss* so* so*}", "namespace", s.ns, "name", s.name,
+            "source", dc_json_at(object, "spec.source"), "age_seconds", make_age(s.age_s),
+            "phase", s.phase, "ready", s.is_ready, "volumes", (json_int_t)s.volumes,
+            "volumes_ready", (json_int_t)s.ready, "reason", s.reason, "message", s.message,
+            "schedule", dc_json_str(object, "spec.schedule"), "backups",
+            s.is_schedule ? find_backups(exports, &s, now_ms) : NULL, "held",
+            s.is_held ? json_true() : NULL);
+
+        if (json_array_append_new(items, item) != 0)
+            return NULL;
+    }
+    return items ? json_pack("{sO}", "items", items) : NULL;
+}
+
+/* --- The command --- */
+
+static int print_text(const json_t *snapshots, const json_t *exports, const char *ns,
+                      struct dc_err *err)
+{
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
+    struct cli_text how = {.namespaces = !ns};
+
+    cli_terminal(&how.columns, &how.lines);
+    if (json_array_size(snapshots) > 0)
+        cli_snapshots_table(&how, snapshots, exports, dc_clock_wall_ms(), &page);
+    else if (ns)
+        (void)dc_buf_addf(&page, "namespace %s has no WorkloadSnapshot\n", ns);
+    else
+        (void)dc_buf_adds(&page, "there is no WorkloadSnapshot\n");
+    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "snapshots") : cli_print(page.data, err);
+}
+
+/*
+ * Return the VolumeExports, or NULL if they cannot be listed. The snapshots are shown either
+ * way.
+ */
+static json_t *list_exports(struct cli_session *s, const char *ns)
+{
+    const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_VOLUMEEXPORT, .ns = ns}};
+    dc_autojson json_t *exports = NULL;
+    struct dc_err err = {0};
+    const enum dc_kube_answer answer = cli_list(s, &list, &exports, &err);
+
+    if (answer != DC_KUBE_DONE && answer != DC_KUBE_NOT_FOUND)
+        fprintf(stderr, "decant snapshots: backups are not shown: %s\n", err.msg);
+    return answer == DC_KUBE_DONE ? dc_steal(exports) : NULL;
+}
+
+static int print_snapshots(struct cli_session *s, const char *ns, unsigned output,
+                           struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_WORKLOADSNAPSHOT, .ns = ns}};
+    dc_autojson json_t *snapshots = NULL;
+    enum dc_kube_answer answer = cli_list(s, &list, &snapshots, err);
+
+    if (answer != DC_KUBE_DONE)
+        return -1;
+    dc_autojson json_t *exports = list_exports(s, ns);
+    return output == CLI_OUTPUT_JSON
+               ? cli_print_json(cli_snapshots_json(snapshots, exports, dc_clock_wall_ms()), err)
+               : print_text(snapshots, exports, ns, err);
+}
+
+enum copy_exit cli_snapshots(const struct cli_settings *settings)
+{
+    return cli_run_listing(settings, "snapshots", print_snapshots);
+}

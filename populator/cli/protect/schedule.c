@@ -1,0 +1,339 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/protect/schedule.c - decant schedule: a WorkloadSnapshot with a schedule, and its
+ * VolumeExport.
+ */
+#include "runtime/schedule/schedule.h"
+
+#include <string.h>
+
+#include "base/err.h"
+#include "base/text/text.h"
+#include "cli/commands.h"
+#include "cli/common/manifests.h"
+#include "cli/common/object_name.h"
+#include "cli/common/preflight.h"
+#include "kube/object.h"
+
+#define UNSUPPORTED "Backups without CSI snapshots are not supported"
+
+/* Number of snapshots to keep in the cluster when backups are stored in a bucket. */
+#define LOCAL_SNAPSHOTS 3
+
+struct schedule {
+    struct cli_session session;
+    const char *name;
+    struct cli_manifest manifests[2]; /* The WorkloadSnapshot, then the VolumeExport, if any. */
+    size_t n;
+    enum copy_exit code;
+};
+
+/* --- Checks --- */
+
+static int check_options(const struct cli_settings *s, struct dc_err *err)
+{
+    struct dc_schedule parsed;
+
+    if (!s->url && (s->secret || s->key_secret || s->ca_config_map))
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "--secret, --key-secret and --ca-config-map apply to a bucket. Set --to");
+    if (dc_schedule_parse(s->cron, &parsed, err) != 0)
+        return dc_wrap(err, "--cron");
+    return parsed.timed ? 0 : dc_fail(err, DC_BAD_INPUT, 0, "--cron is empty");
+}
+
+/*
+ * Fail if the PVC's StorageClass has no CSI driver. `claim` may also be a volumeClaimTemplate,
+ * or NULL.
+ */
+static int check_claim_storage(struct cli_session *s, const json_t *claim, struct dc_err *err)
+{
+    const char *name = dc_json_str(claim, "spec.storageClassName");
+    dc_autojson json_t *class = NULL;
+    char front[DC_CLASS_NAME_SIZE];
+
+    if (name)
+        (void)cli_get(s, DC_KUBE_STORAGECLASS, name, &class, &(struct dc_err){0});
+    if (!claim || !(dc_class_behind(class) || cli_find_front(s, name, front)))
+        return 0;
+    return dc_fail(err, DC_UNSUPPORTED, 0,
+                   "the StorageClass of PVC %s has no CSI driver. " UNSUPPORTED,
+                   dc_name(claim));
+}
+
+static int check_workload(struct cli_session *s, struct dc_err *err)
+{
+    enum dc_kube_kind kind;
+    const char *name = cli_split_workload(s->settings->object, &kind);
+    dc_autojson json_t *workload = NULL;
+    const json_t *item;
+    size_t i;
+
+    if (cli_get(s, kind, name, &workload, &(struct dc_err){0}) != DC_KUBE_DONE)
+        return cli_require_object(s, kind, name, err);
+    if (kind == DC_KUBE_PVC)
+        return check_claim_storage(s, workload, err);
+    json_array_foreach (dc_json_at(workload, "spec.volumeClaimTemplates"), i, item)
+        if (check_claim_storage(s, item, err) != 0)
+            return -1;
+    json_array_foreach (dc_json_at(workload, kind == DC_KUBE_POD
+                                                 ? "spec.volumes"
+                                                 : "spec.template.spec.volumes"),
+                        i, item) {
+        const char *claim_name = dc_json_str(item, "persistentVolumeClaim.claimName");
+        dc_autojson json_t *claim = NULL;
+
+        claim_name = claim_name ? claim_name : dc_json_str(item, "dataVolume.name");
+        if (claim_name)
+            (void)cli_get(s, DC_KUBE_PVC, claim_name, &claim, &(struct dc_err){0});
+        if (check_claim_storage(s, claim, err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+static int check_snapshot_support(struct cli_session *s, struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref.kind = DC_KUBE_SNAPSHOTCLASS};
+    dc_autojson json_t *classes = NULL;
+    const enum dc_kube_answer answer = cli_list(s, &list, &classes, &(struct dc_err){0});
+
+    if (answer == DC_KUBE_NOT_FOUND ||
+        (answer == DC_KUBE_DONE && json_array_size(classes) == 0))
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "the cluster has no VolumeSnapshotClass. " UNSUPPORTED);
+    return 0;
+}
+
+static int check_cluster(struct cli_session *s, struct dc_err *err)
+{
+    const struct cli_settings *o = s->settings;
+
+    if (check_workload(s, err) != 0 || check_snapshot_support(s, err) != 0 ||
+        cli_require_object(s, DC_KUBE_SECRET, o->secret, err) != 0 ||
+        cli_require_object(s, DC_KUBE_SECRET, o->key_secret, err) != 0 ||
+        cli_require_object(s, DC_KUBE_CONFIGMAP, o->ca_config_map, err) != 0)
+        return -1;
+    if (o->url &&
+        (cli_require_role(s, "decant-exports", "create", DC_KUBE_VOLUMEEXPORT, err) != 0 ||
+         cli_require_role(s, "decant-exports", "create", DC_KUBE_CLONE, err) != 0))
+        return -1;
+    return 0;
+}
+
+/* --- Creating the objects --- */
+
+static json_t *make_snapshot_spec(const struct cli_settings *s, const json_t *source)
+{
+    const json_int_t keep = s->url ? LOCAL_SNAPSHOTS : (json_int_t)s->keep;
+
+    return json_pack("{s{sO ss ss* so*}}", "spec", "source", source, "schedule", s->cron,
+                     "timeZone", s->time_zone, "snapshotsToKeep",
+                     keep > 0 ? json_integer(keep) : NULL);
+}
+
+static json_t *make_export_spec(const struct cli_settings *s, const char *name)
+{
+    const char *url = s->url + (dc_starts_with(s->url, "s3+") ? strlen("s3+") : 0);
+    json_t *encryption = s->key_secret ? json_pack("{ss}", "secretRef", s->key_secret) : NULL;
+
+    if (s->key_secret && !encryption)
+        return NULL;
+    return json_pack("{s{s{ss ss} s{s{ss ss* ss*} so*} so*}}", "spec", "source", "kind",
+                     "WorkloadSnapshot", "name", name, "destination", "s3", "url", url,
+                     "secretRef", s->secret, "certConfigMap", s->ca_config_map, "encryption",
+                     encryption, "snapshotsToKeep",
+                     s->keep > 0 ? json_integer((json_int_t)s->keep) : NULL);
+}
+
+/* Whether `stored` contains all fields of `wanted`. It may have more, such as defaults. */
+static bool contains_fields(const json_t *stored, json_t *wanted)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (wanted, key, value)
+        if (!contains_fields(json_object_get(stored, key), value))
+            return false;
+    return json_is_object(wanted) || json_equal(stored, wanted);
+}
+
+/* The fields of the spec that the options would change. */
+static json_t *find_changes(const struct schedule *c, struct cli_manifest m,
+                            const json_t *stored)
+{
+    json_t *changes = json_object(), *value;
+    const char *key;
+
+    json_object_foreach (json_object_get(m.object, "spec"), key, value)
+        if (!contains_fields(json_object_get(json_object_get(stored, "spec"), key), value))
+            (void)json_object_set(changes, key, value);
+    /*
+     * Do not suggest our default snapshotsToKeep for an existing schedule, where it could
+     * delete snapshots.
+     */
+    if (m.kind == DC_KUBE_WORKLOADSNAPSHOT && c->session.settings->url)
+        (void)json_object_del(changes, "snapshotsToKeep");
+    return changes;
+}
+
+/*
+ * Fail if the existing object differs from the options. Only suggest the update, since it could
+ * delete backups and the user may have meant to create a second schedule.
+ */
+static int check_existing(const struct schedule *c, struct cli_manifest m, const json_t *stored,
+                          struct dc_err *err)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(m.kind);
+    dc_autojson json_t *changes = find_changes(c, m, stored);
+    dc_autofree char *patch = changes ? dc_json_text(changes) : NULL;
+    const bool moves = json_object_get(changes, "destination") != NULL;
+    const bool is_unrelated =
+        json_object_get(changes, "source") ||
+        !(dc_json_at(stored, "spec.schedule") || dc_json_at(stored, "spec.destination"));
+
+    if (!patch)
+        return dc_fail(err, DC_NO_MEMORY, 0, "manifest");
+    if (dc_json_is_deleting(stored))
+        return dc_fail(err, DC_EXISTS, 0, "%s %s is being deleted. Try again when it is gone",
+                       r->kind, c->name);
+    if (json_object_size(changes) == 0)
+        return 0;
+    (void)dc_fail(err, DC_EXISTS, 0, "%s %s already exists with different settings. ", r->kind,
+                  c->name);
+    if (is_unrelated || (moves && json_array_size(dc_json_at(stored, "status.snapshots")) > 0))
+        dc_err_append(err, "Choose another --name to create a second schedule");
+    else if (moves)
+        dc_err_append(err,
+                      "It has no backups. To replace it, first run: kubectl delete %s %s %s",
+                      r->plural, c->name, c->session.scope);
+    else
+        dc_err_append(
+            err,
+            "To change them, first run: kubectl patch %s %s %s --type=merge -p '{\"spec\":%s}'",
+            r->plural, c->name, c->session.scope, patch);
+    return -1;
+}
+
+/*
+ * Validate all objects first, so that a rejected export does not leave a schedule without
+ * backups.
+ */
+static int create_objects(struct schedule *c, struct dc_err *err)
+{
+    struct cli_session *s = &c->session;
+    bool exists[2] = {0};
+
+    for (size_t i = 0; i < c->n; i++) {
+        const struct cli_manifest m = c->manifests[i];
+        dc_autojson json_t *stored = NULL;
+
+        if (cli_get_optional(s, m.kind, c->name, &stored, err) != 0 ||
+            (!stored && cli_validate_manifest(s, m, err) != 0))
+            return -1;
+        exists[i] = stored != NULL;
+        if (stored && check_existing(c, m, stored, err) != 0)
+            return -1;
+    }
+    cli_set_unfinished(s,
+                       "The schedule may be incomplete. Run the same command to continue.\n");
+    for (size_t i = 0; i < c->n; i++)
+        if (!exists[i] && cli_create_manifest(s, c->manifests[i], NULL, err) != 0)
+            return -1;
+    cli_set_unfinished(
+        s, "Schedule %s remains active. To check on it:\n  kubectl decant status %s\n", c->name,
+        s->scope);
+    return 0;
+}
+
+/*
+ * Print the error with a hint about private CAs, because an export's status does not
+ * distinguish an unknown CA from other access errors.
+ */
+static void report_cause(const struct cli_session *s, const json_t *condition)
+{
+    const struct cli_settings *o = s->settings;
+
+    cli_notify(s, "%s", dc_json_text_or_empty(condition, "message"));
+    if (dc_json_text_is(condition, "reason", "AccessDenied") && !o->ca_config_map && o->url &&
+        strstr(o->url, "https://"))
+        cli_notify(
+            s, "if the server uses a private CA, provide its certificate with --ca-config-map");
+}
+
+static enum cli_progress check_health(void *arg, struct dc_buf *state, struct dc_err *err)
+{
+    struct schedule *c = arg;
+
+    for (size_t i = 0; i < c->n; i++) {
+        const struct dc_kube_resource *r = dc_kube_resource(c->manifests[i].kind);
+        dc_autojson json_t *object = NULL;
+
+        if (cli_get(&c->session, c->manifests[i].kind, c->name, &object, err) != DC_KUBE_DONE)
+            return CLI_FAILED;
+        const json_t *stalled = cli_get_condition(object, "Stalled"),
+                     *busy = cli_get_condition(object, "Reconciling");
+        /*
+         * The Secrets were checked earlier, so SecretNotFound means that one of them is
+         * unusable.
+         */
+        if (!stalled && dc_json_text_is(busy, "reason", "SecretNotFound"))
+            stalled = busy;
+        if (stalled) {
+            c->code = COPY_EXIT_WRONG;
+            report_cause(&c->session, stalled);
+            (void)dc_fail(err, DC_PRECONDITION, 0,
+                          "%s %s is failing, and keeps retrying. To start over with other "
+                          "options, first run: kubectl delete %s %s %s",
+                          r->kind, c->name, r->plural, c->name, c->session.scope);
+            return CLI_FAILED;
+        }
+        if (!busy && dc_json_text_is(cli_get_condition(object, "Intact"), "reason", "NotRead"))
+            busy = cli_get_condition(object, "Intact");
+        if (busy || !dc_json_at(object, "status.conditions")) {
+            cli_describe_condition(busy, state);
+            return CLI_WAITS;
+        }
+    }
+    return CLI_DONE;
+}
+
+static int run_schedule(struct schedule *c, const json_t *source, struct dc_err *err)
+{
+    struct cli_session *s = &c->session;
+    const struct cli_settings *o = s->settings;
+    char result[1024];
+
+    c->name = o->name ? o->name : dc_json_text_or_empty(source, "name");
+    dc_autojson json_t *snapshot =
+        dc_object_new(DC_KUBE_WORKLOADSNAPSHOT, s->ns, c->name, make_snapshot_spec(o, source));
+    dc_autojson json_t *export = o->url ? dc_object_new(DC_KUBE_VOLUMEEXPORT, s->ns, c->name,
+                                                        make_export_spec(o, c->name))
+                                        : NULL;
+    c->manifests[0] = (struct cli_manifest){DC_KUBE_WORKLOADSNAPSHOT, snapshot};
+    c->manifests[1] = (struct cli_manifest){DC_KUBE_VOLUMEEXPORT, export};
+    c->n = o->url ? 2 : 1;
+    if (o->dry_run)
+        return cli_print_manifests(s, c->manifests, c->n, err);
+    if (check_cluster(s, err) != 0 || create_objects(c, err) != 0 ||
+        (!o->no_wait && cli_wait(s, check_health, c, 0, err) != CLI_DONE))
+        return -1;
+    (void)snprintf(result, sizeof result,
+                   "Schedule %s is set up. To test it, run: kubectl decant backup %s -w %s",
+                   c->name, c->name, s->scope);
+    return cli_print_result(o->output, c->name, result, err);
+}
+
+enum copy_exit cli_schedule(const struct cli_settings *s)
+{
+    struct schedule c = {.session.settings = s};
+    dc_autojson json_t *source = NULL;
+    struct dc_err err = {0};
+
+    if (cli_parse_workload(s->object, &source, &err) != 0 || check_options(s, &err) != 0)
+        c.code = COPY_EXIT_USAGE;
+    else if (cli_session_open(&c.session, s, &err) == 0)
+        (void)run_schedule(&c, source, &err);
+    return cli_finish(&c.session, c.code, &err);
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/status/list_caches.c - decant cache: shows the cached volumes of Imports. The fields are
+ * defined in deploy/crds/imports.yaml.
+ */
+#include "cli/commands.h"
+
+#include "base/num.h"
+#include "base/time/clock.h"
+#include "cli/common/cluster_session.h"
+#include "kube/object.h"
+
+/*
+ * Summarise the cache of an Import, which may have no status yet. Returns a new reference, or
+ * NULL if out of memory.
+ */
+static json_t *make_item(const json_t *import)
+{
+    const json_t *cache = dc_json_at(import, "status.cache");
+
+    return json_pack("{ss ss ss ss sI sI sI sI ss?}", "namespace", dc_namespace(import),
+                     "import", dc_name(import), "state",
+                     cache ? dc_json_text_or_empty(cache, "state") : "NotSeen", "message",
+                     cache ? dc_json_text_or_empty(cache, "message")
+                           : "no controller has reported on it yet",
+                     "volumes", (json_int_t)dc_json_int(cache, "volumes"), "spares",
+                     (json_int_t)dc_json_int(cache, "spares"), "wanted_spares",
+                     (json_int_t)dc_json_int(import, "spec.cache.spares"), "bytes",
+                     (json_int_t)dc_json_int(cache, "bytes"), "last_used",
+                     dc_json_str(cache, "lastUsed"));
+}
+
+static json_t *make_row(const json_t *item, int64_t now_ms)
+{
+    json_int_t volumes = dc_json_int(item, "volumes"), spares = dc_json_int(item, "spares");
+    json_int_t wanted = DC_MAX(volumes, (json_int_t)1) * dc_json_int(item, "wanted_spares");
+    char size[DC_SIZE_TEXT], age[CLI_AGE_TEXT];
+    int64_t used_ms;
+    bool used = dc_clock_parse(dc_json_text_or_empty(item, "last_used"), &used_ms);
+    bool complete = dc_json_text_is(item, "state", "Ready") && spares >= wanted;
+
+    return json_pack("[sssoosss]", dc_json_str(item, "namespace"), dc_json_str(item, "import"),
+                     dc_json_str(item, "state"), json_sprintf("%lld", volumes),
+                     json_sprintf("%lld/%lld", spares, wanted),
+                     dc_size_text((uint64_t)dc_json_int(item, "bytes"), size),
+                     used ? cli_age_text(DC_MAX(now_ms - used_ms, (int64_t)0) / 1000, age)
+                          : "-",
+                     complete ? "" : dc_json_str(item, "message"));
+}
+
+static int print_table(const json_t *items, const char *ns, struct dc_err *err)
+{
+    static const char *const head[] = {"NAMESPACE", "IMPORT", "STATE", "VOLUMES",
+                                       "SPARES",    "SIZE",   "USED"};
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
+    dc_autojson json_t *rows = json_array();
+    struct cli_text how = {.namespaces = !ns};
+    const json_t *item;
+    size_t i;
+
+    cli_terminal(&how.columns, &how.lines);
+    json_array_foreach (items, i, item)
+        page.failed |= json_array_append_new(rows, make_row(item, dc_clock_wall_ms())) != 0;
+    if (json_array_size(items) > 0)
+        cli_text_rows(&how, head, DC_LEN(head), rows, &page);
+    else if (ns)
+        (void)dc_buf_addf(
+            &page,
+            "namespace %s has no Import with spec.cache; -A shows those of all namespaces\n",
+            ns);
+    else
+        (void)dc_buf_adds(&page, "there is no Import with spec.cache\n");
+    return page.failed ? dc_fail(err, DC_NO_MEMORY, 0, "caches") : cli_print(page.data, err);
+}
+
+static int print_caches(struct cli_session *s, const char *ns, unsigned output,
+                        struct dc_err *err)
+{
+    const struct dc_kube_request list = {.ref = {.kind = DC_KUBE_IMPORT, .ns = ns}};
+    dc_autojson json_t *imports = NULL;
+    dc_autojson json_t *items = json_array();
+    const json_t *import;
+    size_t i;
+
+    if (cli_list(s, &list, &imports, err) != DC_KUBE_DONE)
+        return -1;
+    json_array_foreach (imports, i, import)
+        if (dc_json_at(import, "spec.cache") &&
+            json_array_append_new(items, make_item(import)) != 0)
+            return dc_fail(err, DC_NO_MEMORY, 0, "caches");
+    return output == CLI_OUTPUT_JSON ? cli_print_json(json_pack("{sO}", "items", items), err)
+                                     : print_table(items, ns, err);
+}
+
+enum copy_exit cli_cache(const struct cli_settings *settings)
+{
+    return cli_run_listing(settings, "cache", print_caches);
+}

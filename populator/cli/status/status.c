@@ -1,0 +1,370 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/status/status.c - decant status: shows the progress of PVCs, once or continuously.
+ *
+ * With --watch, the table is redrawn in place on a terminal. Otherwise each change is printed
+ * as a line.
+ */
+#include "cli/commands.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
+#include "cli/common/cluster_session.h"
+#include "cli/common/pvc_status.h"
+#include "cli/common/stale_failure.h"
+#include "cli/common/text_output.h"
+#include "cli/status/protection_watch.h"
+#include "kube/watch.h"
+
+/* Changes within this interval are combined into one redraw. */
+#define DRAW_EVERY_MS 150u
+
+enum { CLAIMS, POPULATIONS, WATCHES };
+
+struct follow {
+    struct cli_session *session;
+    const struct cli_scope *place;
+    enum cli_output output;
+    struct dc_kube_watch *watch[WATCHES];
+    struct cli_protection_watch protection;
+    struct dc_loop_timer timer;
+    struct cli_text how; /* Output settings. `columns` is 0 without a terminal. */
+    size_t drawn;        /* Number of terminal rows that the previous table occupies. */
+    json_t *reported;    /* Maps "namespace/name" to the line last printed for that object. */
+    /* Whether a watch error was reported, and whether the requested PVC has been seen. */
+    bool trouble, seen;
+    bool ended;
+    enum copy_exit code;
+    struct dc_err err;
+};
+
+static void end_watch(struct follow *f, enum copy_exit code)
+{
+    f->ended = true;
+    f->code = code;
+    dc_loop_stop(f->session->loop);
+}
+
+static json_t *list_objects(const struct dc_kube_watch *w)
+{
+    const struct dc_kube_cache *cache = dc_kube_watch_cache(w);
+    json_t *all = json_array();
+
+    for (void *it = dc_kube_cache_first(cache); all && it; it = dc_kube_cache_next(cache, it))
+        (void)json_array_append(all, dc_kube_cache_object(it));
+    return all;
+}
+
+/* --- Output to a terminal --- */
+
+/* Draw the table over the previous one. */
+static void draw_table(struct follow *f, const struct cli_claim_list *shown)
+{
+    dc_autobuf struct dc_buf page = DC_BUF(CLI_PAGE_MAX);
+
+    cli_terminal(&f->how.columns, &f->how.lines);
+    if (f->drawn > 0)
+        (void)dc_buf_addf(&page, "\033[%zuA", f->drawn); /* Move the cursor up (ECMA-48 CUU). */
+    (void)dc_buf_adds(&page, "\r\033[J"); /* Erase everything below the cursor (ECMA-48 ED). */
+    size_t head = page.len;
+    dc_autobuf struct dc_buf protection = DC_BUF(CLI_PAGE_MAX);
+    cli_protection_watch_draw(&f->protection, &f->how, &protection);
+    const char *below = protection.data ? protection.data : "";
+    if (f->how.lines > 1)
+        f->how.lines -=
+            (unsigned)DC_MIN(cli_count_rows(below, f->how.columns), (size_t)f->how.lines - 1);
+    cli_text_table(&f->how, shown->claims, shown->n, &page);
+    (void)dc_buf_adds(&page, below);
+    f->drawn = cli_count_rows(page.failed ? "" : page.data + head, f->how.columns);
+    if (!page.failed && cli_print(page.data, &f->err) != 0)
+        end_watch(f, COPY_EXIT_INTERNAL);
+}
+
+/* --- Output as one line per change --- */
+
+static char *line_of(const struct follow *f, const struct cli_claim *c)
+{
+    dc_autobuf struct dc_buf line = DC_BUF(64 * DC_KIB);
+
+    if (f->output == CLI_OUTPUT_JSON) {
+        dc_autojson json_t *j = cli_claim_json(c);
+
+        return cli_format_json(j);
+    }
+    cli_text_line(&f->how, c, &line);
+    return dc_buf_steal(&line);
+}
+
+static void print_if_new(struct follow *f, const char *key, const char *line)
+{
+    if (!key || !line)
+        return; /* Out of memory. Try again at the next change. */
+    const char *before = json_string_value(json_object_get(f->reported, key));
+    if (before && strcmp(before, line) == 0)
+        return;
+    (void)json_object_set_new(f->reported, key, json_string(line));
+    if (cli_print(line, &f->err) != 0)
+        end_watch(f, COPY_EXIT_INTERNAL);
+}
+
+static void print_change(struct follow *f, const struct cli_claim *c)
+{
+    dc_autofree char *key = dc_asprintf("%s/%s", c->ns, c->name), *line = line_of(f, c);
+
+    print_if_new(f, key, line);
+}
+
+static void print_protection_changes(struct follow *f)
+{
+    dc_autojson json_t *items = cli_protection_watch_items(&f->protection);
+
+    for (size_t i = 0; i < json_array_size(items) && !f->ended; i++) {
+        const json_t *item = json_array_get(items, i);
+        dc_autofree char *key =
+            dc_asprintf("%s %s/%s", dc_json_str(item, "type"), dc_json_str(item, "namespace"),
+                        dc_json_str(item, "name"));
+        dc_autobuf struct dc_buf line = DC_BUF(CLI_PAGE_MAX);
+
+        cli_text_cell(&line, key ? key : "", 0);
+        cli_text_cell(&line, dc_json_str(item, "health"), 0);
+        cli_text_clean(&line, dc_json_str(item, "message"));
+        (void)dc_buf_adds(&line, "\n");
+        print_if_new(f, key, line.data);
+    }
+}
+
+/* --- Handling watch events --- */
+
+/* End the watch once the requested PVC is populated, has failed or does not exist. */
+static void check_claim(struct follow *f, const struct cli_claim_list *shown)
+{
+    if (shown->n == 0 && f->seen) {
+        (void)dc_fail(&f->err, DC_NOT_FOUND, 0, "PVC %s/%s was deleted", f->place->ns,
+                      f->place->name);
+        end_watch(f, COPY_EXIT_CLUSTER);
+    } else if (shown->n == 0) {
+        (void)dc_fail(&f->err, DC_NOT_FOUND, 0,
+                      "namespace %s has no PVC %s that references an Import, Clone or Upload",
+                      f->place->ns, f->place->name);
+        end_watch(f, COPY_EXIT_CLUSTER);
+    } else if (cli_claim_done(&shown->claims[0])) {
+        end_watch(f, COPY_EXIT_OK);
+    } else if (cli_claim_failed(&shown->claims[0])) {
+        end_watch(f, COPY_EXIT_WRONG);
+    }
+    f->seen = shown->n > 0;
+}
+
+static void on_time(struct dc_loop_timer *t)
+{
+    struct follow *f = dc_container_of(t, struct follow, timer);
+    dc_autojson json_t *claims = list_objects(f->watch[CLAIMS]);
+    dc_autojson json_t *populations = list_objects(f->watch[POPULATIONS]);
+    DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
+    struct dc_err ignored = {0};
+
+    if (f->ended || !dc_kube_watch_synced(f->watch[CLAIMS]) ||
+        !dc_kube_watch_synced(f->watch[POPULATIONS]))
+        return;
+    f->trouble = false;
+    if (cli_claim_list_make(claims, populations, dc_clock_wall_ms(), &shown, &ignored) != 0)
+        return; /* Out of memory. Try again at the next change. */
+    if (f->how.columns && f->output == CLI_OUTPUT_TEXT)
+        draw_table(f, &shown);
+    for (size_t i = 0;
+         i < shown.n && !f->ended && (!f->how.columns || f->output != CLI_OUTPUT_TEXT); i++)
+        print_change(f, &shown.claims[i]);
+    if (!f->how.columns)
+        print_protection_changes(f);
+    if (f->place->name && !f->ended)
+        check_claim(f, &shown);
+}
+
+static void draw_soon(struct follow *f)
+{
+    if (!f->timer.armed && f->watch[POPULATIONS])
+        dc_loop_timer_arm(f->session->loop, &f->timer, DRAW_EVERY_MS);
+}
+
+static void on_changed(void *arg, enum dc_kube_change change, json_t *old, json_t *now)
+{
+    (void)change, (void)old, (void)now;
+    draw_soon(arg);
+}
+
+static void on_synced(void *arg)
+{
+    draw_soon(arg);
+}
+
+/*
+ * Before the first sync, denied access or a missing kind is fatal. Other watch errors are
+ * retried.
+ */
+static void on_trouble(void *arg, const struct dc_err *err)
+{
+    struct follow *f = arg;
+    bool synced =
+        dc_kube_watch_synced(f->watch[CLAIMS]) && dc_kube_watch_synced(f->watch[POPULATIONS]);
+
+    if (f->ended)
+        return;
+    if (!synced && (err->kind == DC_DENIED || err->kind == DC_NOT_FOUND)) {
+        f->err = *err;
+        end_watch(f, COPY_EXIT_CLUSTER);
+        return;
+    }
+    if (!f->trouble)
+        fprintf(stderr, "%sdecant status: trying again: %s\n", f->drawn ? "\n" : "", err->msg);
+    f->trouble = true;
+    f->drawn = 0; /* Draw the next table below the error message. */
+}
+
+static int start_watches(struct follow *f, const char *selector, struct dc_err *err)
+{
+    static const enum dc_kube_kind kinds[WATCHES] = {DC_KUBE_PVC, DC_KUBE_POPULATION};
+    const struct dc_kube_watch_events events = {
+        .changed = on_changed, .synced = on_synced, .trouble = on_trouble, .arg = f};
+
+    /*
+     * Watch snapshots and backups only for text output. Readers of the JSON stream expect only
+     * PVCs.
+     */
+    if (!selector && f->output == CLI_OUTPUT_TEXT &&
+        cli_protection_watch_start(f->session, f->place->ns, events, &f->protection, err) != 0)
+        return -1;
+    if (f->session->interrupted)
+        return 0;
+    for (size_t i = 0; i < WATCHES; i++) {
+        const struct dc_kube_watch_spec spec = {
+            .kind = kinds[i], .ns = f->place->ns, .field_selector = selector};
+
+        if (dc_kube_watch_start(f->session->kube, &spec, &events, &f->watch[i], err) != 0)
+            return -1;
+    }
+    return dc_loop_run(f->session->loop, err);
+}
+
+/*
+ * Watch until Ctrl-C (COPY_EXIT_INTERRUPTED), or until the requested PVC is populated
+ * (COPY_EXIT_OK) or has failed (COPY_EXIT_WRONG). Sets `err` if the watch fails or the PVC does
+ * not exist.
+ */
+static enum copy_exit watch_claims(struct cli_session *s, const struct cli_scope *place,
+                                   enum cli_output output, struct dc_err *err)
+{
+    dc_autofree char *selector =
+        place->name ? dc_asprintf("metadata.name=%s", place->name) : NULL;
+    struct follow f = {.session = s,
+                       .place = place,
+                       .output = output,
+                       .timer.fire = on_time,
+                       .how.namespaces = !place->ns,
+                       .how.color = cli_wants_color(),
+                       .code = COPY_EXIT_INTERRUPTED,
+                       .reported = json_object()};
+
+    cli_terminal(&f.how.columns, &f.how.lines);
+    if ((place->name && !selector) || !f.reported)
+        (void)dc_fail(&f.err, DC_NO_MEMORY, 0, "watch");
+    else if (start_watches(&f, selector, &f.err) != 0 && !f.ended)
+        f.code = COPY_EXIT_INTERNAL;
+    dc_loop_timer_disarm(s->loop, &f.timer);
+    dc_autojson json_t *done =
+        f.code == COPY_EXIT_OK
+            ? json_incref(dc_kube_cache_get(dc_kube_watch_cache(f.watch[CLAIMS]), place->ns,
+                                            place->name))
+            : NULL;
+    for (size_t i = 0; i < WATCHES; i++)
+        dc_kube_watch_stop(f.watch[i]);
+    cli_protection_watch_stop(&f.protection);
+    json_decref(f.reported);
+    if (done && cli_check_filled(s, done, &f.err) != 0)
+        f.code = COPY_EXIT_WRONG;
+    *err = f.err;
+    return f.code;
+}
+
+/*
+ * Like watch_claims(), but keep watching after a failure that predates the user's correction.
+ */
+static enum copy_exit watch_attempts(struct cli_session *s, const struct cli_scope *place,
+                                     enum cli_output output, struct dc_err *err)
+{
+    enum copy_exit code;
+
+    do
+        code = watch_claims(s, place, output, err);
+    while (code == COPY_EXIT_WRONG && err->kind == DC_OK && cli_skip_stale_failure(s, err));
+    return s->interrupted ? COPY_EXIT_INTERRUPTED : code;
+}
+
+/* --- The command --- */
+
+/* List the selected PVCs or Populations into a new array. */
+static int fetch_list(struct cli_session *s, const struct cli_scope *place,
+                      enum dc_kube_kind kind, json_t **ret, struct dc_err *err)
+{
+    dc_autofree char *selector =
+        place->name ? dc_asprintf("metadata.name=%s", place->name) : NULL;
+    const struct dc_kube_request list = {.ref = {.kind = kind, .ns = place->ns},
+                                         .field_selector = selector};
+
+    if (place->name && !selector)
+        return dc_fail(err, DC_NO_MEMORY, 0, "request");
+    return cli_list(s, &list, ret, err) == DC_KUBE_DONE ? 0 : -1;
+}
+
+static int print_status(struct cli_session *s, const struct cli_scope *place,
+                        enum cli_output output, struct dc_err *err)
+{
+    dc_autojson json_t *claims = NULL, *populations = NULL;
+    DC_AUTO(cli_claim_list_done) struct cli_claim_list shown = {0};
+
+    if (fetch_list(s, place, DC_KUBE_PVC, &claims, err) != 0 ||
+        fetch_list(s, place, DC_KUBE_POPULATION, &populations, err) != 0 ||
+        cli_claim_list_make(claims, populations, dc_clock_wall_ms(), &shown, err) != 0)
+        return -1;
+    if (place->name && shown.n == 0)
+        return dc_fail(err, DC_NOT_FOUND, 0,
+                       "namespace %s has no PVC %s that references an Import, Clone or Upload",
+                       place->ns, place->name);
+    if (!place->name && cli_list_protection(s, place->ns, &shown.protection, err) != 0)
+        return -1;
+    if (!place->ns && cli_list_kept_volumes(s, &shown.kept, err) != 0)
+        return -1;
+    return cli_claim_list_print(&shown, place, output, err);
+}
+
+enum copy_exit cli_status(const struct cli_settings *settings)
+{
+    struct cli_session s = {0};
+    struct dc_err err = {0};
+    enum copy_exit code = COPY_EXIT_OK;
+
+    if (settings->everywhere && (settings->ns || settings->claim)) {
+        fprintf(stderr, "decant status: --all-namespaces cannot be combined with %s\n",
+                settings->ns ? "--namespace" : "PVC");
+        return COPY_EXIT_USAGE;
+    }
+    if (cli_session_open(&s, settings, &err) == 0) {
+        const struct cli_scope place = {
+            .ns = settings->everywhere ? NULL
+                  : settings->ns       ? settings->ns
+                                       : s.config.ns,
+            .name = settings->claim,
+        };
+
+        if (settings->watch)
+            code = watch_attempts(&s, &place, (enum cli_output)settings->output, &err);
+        else
+            (void)print_status(&s, &place, (enum cli_output)settings->output, &err);
+    }
+    return cli_finish(&s, err.kind == DC_OK || code == COPY_EXIT_WRONG ? code : COPY_EXIT_OK,
+                      &err);
+}

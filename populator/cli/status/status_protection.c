@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/status/status_protection.c - the snapshots, schedules, backups and restores in decant
+ * status.
+ */
+#include "base/num.h"
+#include "base/time/clock.h"
+#include "cli/common/pvc_status.h"
+#include "cli/common/wait.h"
+#include "kube/object.h"
+
+const enum dc_kube_kind cli_protection_kinds[] = {
+    DC_KUBE_WORKLOADSNAPSHOT, DC_KUBE_VOLUMEEXPORT, DC_KUBE_WORKLOADRESTORE};
+
+static const char *get_type(enum dc_kube_kind kind, const json_t *object)
+{
+    if (kind == DC_KUBE_WORKLOADSNAPSHOT)
+        return dc_json_str(object, "spec.schedule") ? "schedule" : "snapshot";
+    if (kind == DC_KUBE_WORKLOADRESTORE)
+        return "restore";
+    return dc_json_at(object, "spec.destination") &&
+                   dc_json_text_is(object, "spec.source.kind", "WorkloadSnapshot")
+               ? "backup"
+               : "export";
+}
+
+/* The controller sets Stalled or Reconciling on every object that is not healthy. */
+static const char *get_health(const json_t *object, const json_t **ret_condition)
+{
+    static const char *const states[][2] = {{"Stalled", "Failing"},
+                                            {"Reconciling", "InProgress"},
+                                            {"Scheduled", "OK"},
+                                            {"Ready", "OK"},
+                                            {"Complete", "OK"}};
+
+    for (size_t i = 0; i < DC_LEN(states); i++) {
+        *ret_condition = cli_get_condition(object, states[i][0]);
+        if (*ret_condition)
+            return states[i][1];
+    }
+    return "InProgress";
+}
+
+bool cli_add_protection_item(json_t *items, enum dc_kube_kind kind, const json_t *object)
+{
+    const json_t *condition;
+    const char *health = get_health(object, &condition);
+    const struct dc_activity activity = dc_activity_of(object);
+    const enum dc_state state = dc_state_at(&activity, dc_clock_wall_ms(), DC_STUCK_MS);
+
+    /* Hide finished scheduled snapshots, since their schedule has its own row. */
+    if (dc_json_label(object, DC_LABEL_SCHEDULE) && dc_json_bool(object, "status.readyToUse"))
+        return true;
+    return json_array_append_new(
+               items, json_pack("{ss ss ss ss ss ss ss ss}", "namespace", dc_namespace(object),
+                                "name", dc_name(object), "kind", dc_kube_resource(kind)->kind,
+                                "type", get_type(kind, object), "health", health, "state",
+                                dc_state_name(state), "reason",
+                                dc_json_text_or_empty(condition, "reason"), "message",
+                                dc_json_text_or_empty(condition, "message"))) == 0;
+}
+
+int cli_list_protection(struct cli_session *s, const char *ns, json_t **ret, struct dc_err *err)
+{
+    const enum dc_kube_kind *kinds = cli_protection_kinds;
+    dc_autojson json_t *items = json_array();
+
+    for (size_t k = 0; k < CLI_PROTECTION_KINDS; k++) {
+        const struct dc_kube_request list = {.ref = {.kind = kinds[k], .ns = ns}};
+        dc_autojson json_t *objects = NULL;
+        const enum dc_kube_answer answer = cli_list(s, &list, &objects, err);
+
+        if (err->kind == DC_CANCELLED)
+            return -1;
+        if (answer != DC_KUBE_DONE && answer != DC_KUBE_NOT_FOUND)
+            cli_notify(s, "%ss are not shown: %s", dc_kube_resource(kinds[k])->kind, err->msg);
+        dc_err_clear(err);
+        for (size_t i = 0; i < json_array_size(objects); i++)
+            if (!cli_add_protection_item(items, kinds[k], json_array_get(objects, i)))
+                return dc_fail(err, DC_NO_MEMORY, 0, "status");
+    }
+    *ret = dc_steal(items);
+    return 0;
+}
+
+static const char *describe_health(const json_t *item)
+{
+    if (dc_json_text_is(item, "state", "stuck"))
+        return "Stuck";
+    if (dc_json_text_is(item, "state", "waiting") &&
+        dc_json_text_is(item, "health", "InProgress"))
+        return "Waiting";
+    return dc_json_str(item, "health");
+}
+
+void cli_format_protection(const struct cli_text *how, const json_t *items, struct dc_buf *out)
+{
+    static const char *const head[] = {"NAMESPACE", "TYPE", "NAME", "HEALTH", "REASON"};
+    dc_autojson json_t *rows = json_array();
+    const json_t *item;
+    size_t i;
+
+    if (json_array_size(items) == 0)
+        return;
+    json_array_foreach (items, i, item)
+        (void)json_array_append_new(
+            rows, json_pack("[ssssss]", dc_json_str(item, "namespace"),
+                            dc_json_str(item, "type"), dc_json_str(item, "name"),
+                            describe_health(item), dc_json_str(item, "reason"),
+                            dc_json_text_is(item, "health", "OK") &&
+                                    !dc_json_text_is(item, "type", "backup")
+                                ? ""
+                                : dc_json_str(item, "message")));
+    (void)dc_buf_adds(out, "\n");
+    cli_text_rows(how, head, DC_LEN(head), rows, out);
+}

@@ -1,0 +1,352 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/transfer/download.c - decant download: saves the content of a PVC to a file.
+ *
+ * The command finds or creates a VolumeExport, waits until it is ready, downloads the missing
+ * bytes from the gateway, and verifies the checksum. It retries after a lost connection until
+ * there has been no progress for --patience seconds. A later run resumes the partial file; the
+ * checksum detects if the disk has changed in between.
+ */
+#include "cli/commands.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/error_advice.h"
+#include "base/num.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
+#include "cli/common/find_installation.h"
+#include "cli/common/text_output.h"
+#include "cli/transfer/download.h"
+#include "copy/progress.h"
+#include "net/retrying_call.h"
+
+#define AGAIN_MS 1000u
+#define STALL_S  60
+
+struct download {
+    const struct cli_settings *s;
+    struct cli_session session;
+    struct cli_export export;
+    struct cli_target target;
+    struct cli_forward *forward;
+    struct copy_display display;
+    struct dc_fill_progress progress;
+    struct dc_call_server server;
+    /* The range to download, with the ETag of the data that this run has written. */
+    struct dc_call_range range;
+    const char *url, *const *headers; /* URL and headers of the current request. */
+    bool unwritten; /* The request failed because the output file could not be written. */
+    bool by_forward;
+    uint64_t moved_ns, begun_ns, resumed;
+    enum copy_exit code;
+};
+
+static void show_progress(struct download *d, enum dc_fill_state state, uint64_t done)
+{
+    d->progress.state = state;
+    if (state == DC_FILL_VERIFYING)
+        d->progress.verified = done;
+    else
+        d->progress.written = d->progress.pulled = done;
+    copy_display_take(&d->display, &d->progress);
+}
+
+/* --- HTTP request callbacks --- */
+
+static int address_gateway(struct dc_call *c, struct dc_http_spec *spec, struct dc_err *err)
+{
+    const struct download *d = c->server->arg;
+
+    (void)err;
+    spec->url = d->url;
+    spec->headers = d->headers;
+    spec->bearer = d->export.token;
+    spec->ca_file = d->s->ca_file;
+    spec->ca_pem = d->s->ca_file ? NULL : d->export.ca;
+    spec->connect_to = d->forward ? cli_forward_to(d->forward) : NULL;
+    spec->use_proxy_env &= !spec->connect_to;
+    spec->stall_timeout_s = STALL_S;
+    /* Send no Range header, which the gateway cannot serve while it first compresses a disk. */
+    if (d->range.at == 0)
+        spec->plain_headers = NULL;
+    return 0;
+}
+
+static bool on_refused(struct dc_call *c, struct dc_err *err)
+{
+    const char *text = dc_call_text(c);
+
+    (void)dc_fail(err, c->status == 401 ? DC_DENIED : DC_PRECONDITION, 0, "%.*s",
+                  (int)strcspn(text, "\n"), text);
+    return false;
+}
+
+static bool is_interrupted(void *arg)
+{
+    const struct download *d = arg;
+
+    return d->session.interrupted;
+}
+
+static int take_bytes(struct dc_call_range *r, const void *data, size_t len, struct dc_err *err)
+{
+    struct download *d = dc_container_of(r, struct download, range);
+
+    d->unwritten = cli_target_write(&d->target, data, len, err) != 0;
+    if (d->unwritten)
+        return -1;
+    d->moved_ns = dc_clock_ns();
+    d->progress.image = d->progress.total = r->total;
+    show_progress(d, DC_FILL_WRITING, d->target.size);
+    return 0;
+}
+
+/* --- Connecting to the gateway --- */
+
+static int choose_route(struct download *d, struct dc_err *err)
+{
+    char ns[254];
+
+    if (!d->by_forward || (d->forward && cli_forward_to(d->forward)))
+        return 0;
+    cli_forward_close(dc_steal(d->forward));
+    if (d->s->gateway_ns)
+        (void)snprintf(ns, sizeof ns, "%s", d->s->gateway_ns);
+    else
+        cli_gateway_ns(&d->session, d->export.url, ns, sizeof ns);
+    return cli_forward_open(&d->session, d->s, ns, &d->forward, err);
+}
+
+enum step { STEP_DONE, STEP_AGAIN, STEP_FAILED };
+
+/* Make one attempt at a request. repeat() does the retries. */
+static enum step run_call(struct download *d, struct dc_call *c, struct dc_err *err)
+{
+    struct dc_err why = {0};
+
+    c->server = &d->server;
+    if (dc_call_run(c, &why) == 0)
+        return STEP_DONE;
+    if (!c->over || d->unwritten || why.kind == DC_BAD_INPUT ||
+        (c->status >= 300 && c->status < 500)) {
+        *err = why;
+        return STEP_FAILED;
+    }
+    if (why.kind == DC_DENIED) {
+        *err = why;
+        dc_err_advise(err, DC_FOR_LOCAL_COMMAND);
+        return STEP_FAILED;
+    }
+    if (why.kind == DC_REMOTE && !d->by_forward && d->target.size == d->resumed) {
+        cli_notify(&d->session,
+                   "the gateway is not reachable directly; using kubectl port-forward");
+        d->by_forward = true;
+    }
+    return STEP_AGAIN;
+}
+
+/* --- Download and verification steps --- */
+
+static int restart_file(struct download *d, struct dc_err *err)
+{
+    d->range.etag[0] = '\0';
+    return cli_target_reset(&d->target, err);
+}
+
+/*
+ * Download the part of the file that is still missing, if any. check_file() later verifies the
+ * whole file.
+ */
+static enum step read_rest(struct download *d, const char *header, struct dc_err *err)
+{
+    DC_AUTO(dc_call_end) struct dc_call call = {.read = &d->range};
+    const char *const headers[] = {header, NULL};
+
+    d->url = d->export.url;
+    d->headers = headers;
+    d->range.at = d->target.size;
+    const enum step step = run_call(d, &call, err);
+    d->headers = NULL;
+    /* Start over if the disk has changed since the download began. */
+    return call.err.kind == DC_CHANGED && restart_file(d, err) != 0 ? STEP_FAILED : step;
+}
+
+static enum step get_manifests(struct download *d, struct dc_err *err)
+{
+    /* Keep the VolumeExport, because the other cluster will read from it. */
+    d->export.made = false;
+    return restart_file(d, err) == 0 ? read_rest(d, "Accept: application/yaml", err)
+                                     : STEP_FAILED;
+}
+
+/* Send If-Range, so that a different, shorter disk is not mistaken for a completed download. */
+static enum step get_file(struct download *d, struct dc_err *err)
+{
+    char since[sizeof "If-Range: " + DC_ETAG_SIZE];
+
+    (void)snprintf(since, sizeof since, "If-Range: %s", d->range.etag);
+    return read_rest(d, d->range.etag[0] ? since : NULL, err);
+}
+
+static bool on_digest(void *arg, uint64_t done)
+{
+    struct download *d = arg;
+    struct dc_err ignored = {0}; /* An event loop error would recur in a later call. */
+
+    d->moved_ns = dc_clock_ns();
+    show_progress(d, DC_FILL_VERIFYING, done);
+    (void)dc_loop_step(d->session.loop, 0, &ignored);
+    return !d->session.interrupted;
+}
+
+static enum step check_file(struct download *d, struct dc_err *err)
+{
+    DC_AUTO(dc_call_end) struct dc_call call = {0};
+    dc_autofree char *url = dc_asprintf("%s.sha256", d->export.url);
+    char digest[DC_DIGEST_TEXT], wanted[DC_DIGEST_TEXT];
+
+    if (!url) {
+        (void)dc_fail(err, DC_NO_MEMORY, 0, "download");
+        return STEP_FAILED;
+    }
+    d->url = url;
+    const enum step step = run_call(d, &call, err);
+    if (step != STEP_DONE)
+        return step;
+    if (dc_checksum_parse(dc_call_text(&call), wanted, err) != 0 ||
+        cli_target_digest(&d->target, on_digest, d, digest, err) != 0)
+        return STEP_FAILED;
+    if (strcmp(digest, wanted) == 0)
+        return STEP_DONE;
+    d->code = COPY_EXIT_IMAGE;
+    (void)dc_fail(err, DC_CORRUPT, 0,
+                  "%s has the checksum %s, and the disk %s: delete it, then try again",
+                  d->target.part, digest, wanted);
+    return STEP_FAILED;
+}
+
+/*
+ * Retry `step` until it succeeds, fails permanently, or makes no progress for --patience
+ * seconds.
+ */
+static int repeat(struct download *d, enum step (*step)(struct download *d, struct dc_err *err),
+                  struct dc_err *err)
+{
+    const uint64_t patience_ns = d->s->patience_s * DC_NS_PER_S;
+
+    for (;;) {
+        if (cli_export_await(&d->export, d->moved_ns + patience_ns, err) != 0 ||
+            choose_route(d, err) != 0)
+            return -1;
+        enum step got = step(d, err);
+        if (got != STEP_AGAIN)
+            return got == STEP_DONE ? 0 : -1;
+        if (dc_clock_ns() >= d->moved_ns + patience_ns)
+            return dc_fail(err, DC_TIMEOUT, 0,
+                           "nothing has moved for %" PRIu64 " s (--patience); the same command "
+                           "resumes where it stopped",
+                           d->s->patience_s);
+        if (cli_pause(&d->session, AGAIN_MS, err) != 0)
+            return -1;
+    }
+}
+
+/* --- The command --- */
+
+static int print_report(const struct download *d, struct dc_err *err)
+{
+    double seconds = (double)(dc_clock_ns() - d->begun_ns) / (double)DC_NS_PER_S;
+    char size[DC_SIZE_TEXT];
+    dc_autofree char *text = NULL;
+
+    if (d->s->output == CLI_OUTPUT_JSON) {
+        dc_autojson json_t *j = json_pack("{ss ss ss sI sI sf}", "namespace", d->export.ns,
+                                          "claim", d->export.claim, "file", d->target.path,
+                                          "bytes", (json_int_t)d->target.size, "resumed",
+                                          (json_int_t)d->resumed, "seconds", seconds);
+
+        text = cli_format_json(j);
+    } else if (d->s->format == CLI_FORMAT_MANIFESTS) {
+        text =
+            dc_asprintf("%s: apply it on the other cluster, before VolumeExport %s expires\n",
+                        d->target.path, d->export.name);
+    } else {
+        text = dc_asprintf("%s: %s in %.1f s, verified\n", d->target.path,
+                           dc_size_text(d->target.size, size), seconds);
+    }
+    if (text && d->target.stream_digest) {
+        fputs(text, stderr);
+        return 0;
+    }
+    return text ? cli_print(text, err) : dc_fail(err, DC_NO_MEMORY, 0, "report");
+}
+
+static int run_download(struct download *d, struct dc_err *err)
+{
+    d->code = COPY_EXIT_TARGET;
+    /* Manifests contain the export's token, so their file must be private. */
+    bool manifests = d->s->format == CLI_FORMAT_MANIFESTS;
+    if (cli_target_open(d->s->file, &d->target, err) != 0)
+        return -1;
+    if (manifests && !d->target.stream_digest && fchmod(d->target.fd, 0600) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "chmod %s", d->target.part);
+    d->code = COPY_EXIT_OK;
+    if (cli_session_open(&d->session, d->s, err) != 0 ||
+        dc_http_new(d->session.loop, &d->server.http, err) != 0)
+        return -1;
+    d->server.loop = d->session.loop;
+    d->export.session = &d->session;
+    d->export.ns = d->session.ns;
+    d->resumed = d->progress.resumed = d->target.size;
+    d->begun_ns = d->moved_ns = dc_clock_ns();
+    if (cli_export_find(&d->export, err) != 0)
+        return -1;
+    copy_display_open(&d->display, d->session.loop, (enum copy_progress)d->s->progress);
+    int rc = repeat(d, manifests ? get_manifests : get_file, err);
+    if (rc == 0 && !manifests)
+        rc = repeat(d, check_file, err);
+    copy_display_close(&d->display, rc == 0);
+    return rc == 0 && cli_target_finish(&d->target, err) == 0 ? print_report(d, err) : -1;
+}
+
+static enum copy_exit exit_of(const struct download *d, const struct dc_err *err)
+{
+    if (d->code != COPY_EXIT_OK)
+        return d->code;
+    return err->kind == DC_NO_SPACE || err->kind == DC_DEVICE ? COPY_EXIT_TARGET
+                                                              : cli_exit_of(err);
+}
+
+enum copy_exit cli_download(const struct cli_settings *s)
+{
+    struct download d = {
+        .s = s,
+        .session.settings = s,
+        .export = {.settings = s, .claim = s->claim},
+        .target.fd = -1,
+        .server = {.insecure = s->insecure,
+                   .address = address_gateway,
+                   .refused = on_refused,
+                   .stopped = is_interrupted,
+                   .arg = &d},
+        .range = {.end = UINT64_MAX, .take = take_bytes},
+        .by_forward = s->forward,
+    };
+    struct dc_err err = {0};
+    enum copy_exit code = COPY_EXIT_OK;
+
+    d.export.formats = cli_choose_formats((enum cli_format)s->format, s->file);
+    if (run_download(&d, &err) != 0)
+        code = exit_of(&d, &err);
+    if (d.export.session)
+        cli_export_end(&d.export);
+    cli_forward_close(d.forward);
+    dc_http_free(d.server.http);
+    cli_target_close(&d.target);
+    return cli_finish(&d.session, code, &err);
+}

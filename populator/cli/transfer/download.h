@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/transfer/download.h - the parts of decant download: the PVC's VolumeExport, and the
+ * output file.
+ *
+ * The file is named FILE.part until it is complete and verified. That lets a later run resume
+ * it, and keeps it from being mistaken for a finished download.
+ */
+#pragma once
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/crypto/digest.h"
+#include "cli/common/cluster_session.h"
+#include "cli/options.h"
+#include "decant/err.h"
+
+/* --- The format: download_format.c --- */
+
+/*
+ * The export formats to request for a disk and for a volume of files. Each is NULL if the
+ * user's choice does not suit that content.
+ */
+struct cli_formats {
+    const char *disk, *files;
+    /* A disk is saved as a raw image, although the file extension suggests something else. */
+    bool misnames_disk;
+};
+struct cli_formats cli_choose_formats(enum cli_format format, const char *file);
+
+/* --- The VolumeExport: download_export.c --- */
+
+struct cli_export {
+    struct cli_session *session;
+    const struct cli_settings *settings;
+    const char *ns, *claim; /* Namespace and name of the PVC; borrowed. */
+    char name[254];         /* Name of the VolumeExport. */
+    struct cli_formats formats;
+    bool made; /* This run created the VolumeExport, and should delete it. */
+    /* Set once the export is ready. `ca` is NULL to use the system's CAs. */
+    char *url, *token, *ca;
+};
+
+/*
+ * Find or create an export named after the PVC, or PVC-download if that name has another use.
+ */
+int cli_export_find(struct cli_export *e, struct dc_err *err);
+/*
+ * Wait until the export is ready, reporting its state on standard error. Fails with DC_TIMEOUT
+ * at `until_ns`.
+ */
+int cli_export_await(struct cli_export *e, uint64_t until_ns, struct dc_err *err);
+/*
+ * Free `e`, and delete the VolumeExport if this run created it and was not interrupted. Errors
+ * are ignored, since the export expires anyway.
+ */
+void cli_export_end(struct cli_export *e);
+
+/*
+ * Return the URL for `format`, which may be "manifests", or NULL if there is none. External
+ * links are preferred to internal ones. The URL and *ret_ca are borrowed from `export`.
+ */
+const char *cli_export_url(const json_t *export, const char *format, const char **ret_ca);
+
+/* --- The output file: download_file.c --- */
+
+struct cli_target {
+    const char *path; /* Final name of the file; borrowed. */
+    char *part;
+    int fd;
+    uint64_t size; /* Bytes written so far. */
+    /* Running checksum for standard output, which cannot be read back. NULL for a file. */
+    struct dc_digest *stream_digest;
+};
+
+/*
+ * Open PATH.part for writing, or standard output if `path` is "-". Fails with DC_EXISTS if
+ * `path` exists.
+ */
+int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err);
+/* Close the output file. t->fd may be -1. */
+void cli_target_close(struct cli_target *t);
+
+/* Append data to the file. An all-zero buffer becomes a hole. */
+int cli_target_write(struct cli_target *t, const void *data, size_t len, struct dc_err *err);
+/* Truncate the file, to restart the download. */
+int cli_target_reset(struct cli_target *t, struct dc_err *err);
+
+/*
+ * Compute the file's checksum as "sha256:HEX". `step` receives the progress, and can return
+ * false to abort with DC_CANCELLED.
+ */
+int cli_target_digest(const struct cli_target *t, bool (*step)(void *arg, uint64_t done),
+                      void *arg, char ret[DC_DIGEST_TEXT], struct dc_err *err);
+/* Flush the file to stable storage, and give it its final name. */
+int cli_target_finish(struct cli_target *t, struct dc_err *err);

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/transfer/download_export.c - finds or creates the VolumeExport of a PVC, and waits until
+ * it is ready.
+ *
+ * The fields are defined in deploy/crds/volumeexports.yaml.
+ */
+#include "cli/transfer/download.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text/base64.h"
+#include "base/text/buf.h"
+#include "base/text/secret_text.h"
+#include "base/time/clock.h"
+#include "cli/common/preflight.h"
+#include "cli/common/text_output.h"
+#include "cli/common/wait.h"
+
+/* Send a request in the export's namespace. On DC_KUBE_DONE, *ret is a new reference. */
+static enum dc_kube_answer ask_api(struct cli_export *e, enum dc_kube_verb verb,
+                                   enum dc_kube_kind kind, const char *name, const json_t *body,
+                                   json_t **ret, struct dc_err *err)
+{
+    const struct dc_kube_request request = {
+        .verb = verb, .ref = {kind, e->ns, name, NULL}, .body = body};
+
+    return cli_ask_one(e->session, &request, ret, err);
+}
+
+static json_t *make_export(const struct cli_export *e)
+{
+    return json_pack("{ss ss s{ss ss} s{s{ss ss}}}", "apiVersion",
+                     DC_PROTECTION_GROUP "/v1alpha1", "kind", "VolumeExport", "metadata",
+                     "name", e->name, "namespace", e->ns, "spec", "source", "kind",
+                     "PersistentVolumeClaim", "name", e->claim);
+}
+
+/* The export of a download that has just ended takes a moment to disappear. */
+static enum cli_progress check_not_deleting(void *arg, struct dc_buf *state, struct dc_err *err)
+{
+    struct cli_export *e = arg;
+    dc_autojson json_t *export = NULL;
+
+    if (cli_get_optional(e->session, DC_KUBE_VOLUMEEXPORT, e->name, &export, err) != 0)
+        return CLI_FAILED;
+    (void)dc_buf_adds(state, "waiting for the previous VolumeExport to be deleted");
+    return dc_json_is_deleting(export) ? CLI_WAITS : CLI_DONE;
+}
+
+static int read_export(struct cli_export *e, json_t **ret, struct dc_err *err)
+{
+    const uint64_t until_ns = dc_clock_ns() + e->settings->patience_s * DC_NS_PER_S;
+
+    if (cli_get_optional(e->session, DC_KUBE_VOLUMEEXPORT, e->name, ret, err) != 0)
+        return -1;
+    if (!dc_json_is_deleting(*ret))
+        return 0;
+    json_decref(dc_steal(*ret));
+    if (cli_wait(e->session, check_not_deleting, e, until_ns, err) != CLI_DONE)
+        return -1;
+    return cli_get_optional(e->session, DC_KUBE_VOLUMEEXPORT, e->name, ret, err);
+}
+
+/* Why this download cannot use the export, or NULL. */
+static const char *find_mismatch(const struct cli_export *e, const json_t *export)
+{
+    if (dc_json_at(export, "spec.destination"))
+        return "pushes its data to a destination, and has no download links";
+    if (dc_json_text_is(export, "spec.source.kind", "WorkloadSnapshot"))
+        return e->settings->format == CLI_FORMAT_MANIFESTS
+                   ? NULL
+                   : "may have several volumes; use the URLs in its status, or --format "
+                     "manifests";
+    return !export || dc_json_text_is(export, "spec.source.name", e->claim)
+               ? NULL
+               : "exports another volume";
+}
+
+int cli_export_find(struct cli_export *e, struct dc_err *err)
+{
+    dc_autojson json_t *found = NULL, *body = NULL;
+
+    (void)snprintf(e->name, sizeof e->name, "%s", e->claim);
+    if (read_export(e, &found, err) != 0)
+        return -1;
+    if (find_mismatch(e, found) &&
+        cli_require_object(e->session, DC_KUBE_PVC, e->claim, &(struct dc_err){0}) == 0) {
+        json_decref(dc_steal(found));
+        (void)snprintf(e->name, sizeof e->name, "%.240s-download", e->claim);
+        if (read_export(e, &found, err) != 0)
+            return -1;
+    }
+    const char *mismatch = find_mismatch(e, found);
+    if (mismatch)
+        return dc_fail(err, DC_PRECONDITION, 0, "VolumeExport %s/%s %s", e->ns, e->name,
+                       mismatch);
+    if (found)
+        return 0;
+    if (cli_require_object(e->session, DC_KUBE_PVC, e->claim, err) != 0)
+        return -1;
+    body = make_export(e);
+    if (!body)
+        return dc_fail(err, DC_NO_MEMORY, 0, "export");
+    e->made = ask_api(e, DC_KUBE_CREATE, DC_KUBE_VOLUMEEXPORT, NULL, body, &found, err) ==
+              DC_KUBE_DONE;
+    return e->made ? 0 : -1;
+}
+
+/* --- Waiting until the export is ready --- */
+
+const char *cli_export_url(const json_t *export, const char *format, const char **ret_ca)
+{
+    const json_t *links = dc_json_at(export, "status.links");
+    const json_t *link = json_object_get(links, "external");
+
+    link = link ? link : json_object_get(links, "internal");
+    const json_t *volume = json_array_get(json_object_get(link, "volumes"), 0);
+    *ret_ca = dc_json_text_or_empty(link, "cert");
+    if (strcmp(format, "manifests") == 0)
+        return dc_json_str(dc_json_find(json_object_get(link, "manifests"), "type", "all"),
+                           "url");
+    return dc_json_str(dc_json_find(json_object_get(volume, "formats"), "format", format),
+                       "url");
+}
+
+static void free_access(struct cli_export *e)
+{
+    dc_secret_free(&e->token);
+    free(e->url);
+    free(e->ca);
+    e->url = e->ca = NULL;
+}
+
+static int take_access(struct cli_export *e, const json_t *export, struct dc_err *err)
+{
+    const char *secret = dc_json_text_or_empty(export, "status.tokenSecretRef"), *ca;
+    const bool has_files = cli_export_url(export, "tar", &ca) != NULL;
+    const char *format = has_files ? e->formats.files : e->formats.disk;
+    const char *url = format ? cli_export_url(export, format, &ca) : NULL;
+    dc_autojson json_t *found = NULL;
+
+    if (!url)
+        return dc_fail(err, DC_UNSUPPORTED, 0,
+                       "PVC %s contains %s, which cannot be saved in this format. Run: kubectl "
+                       "decant download %s --to %s.%s %s",
+                       e->claim, has_files ? "files" : "a disk", e->claim, e->claim,
+                       has_files ? "tar.gz" : "qcow2", e->session->scope);
+    if (!e->url && !has_files && e->formats.misnames_disk)
+        cli_notify(e->session,
+                   "warning: %s will be a raw disk image, despite its name. For another "
+                   "format, use .qcow2, .img.gz or .img.zst",
+                   e->settings->file);
+    if (!e->url && e->settings->format == CLI_FORMAT_MANIFESTS &&
+        !dc_json_at(export, "status.links.external"))
+        cli_notify(e->session,
+                   "warning: the URLs in these manifests work only inside this cluster. Expose "
+                   "the gateway, and set the Helm value gateway.url");
+    if (ask_api(e, DC_KUBE_GET, DC_KUBE_SECRET, secret, NULL, &found, err) != DC_KUBE_DONE)
+        return dc_wrap(err, "the token of the export");
+    const char *coded = dc_json_text_or_empty(json_object_get(found, "data"), "token");
+    free_access(e);
+    if (dc_base64_decode(coded, &e->token, NULL, err) != 0)
+        return dc_wrap(err, "Secret %s/%s", e->ns, secret);
+    e->token[strcspn(e->token, "\r\n")] = '\0';
+    e->url = strdup(url);
+    e->ca = ca[0] ? strdup(ca) : NULL;
+    return e->url && (e->ca || !ca[0]) ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "export");
+}
+
+/*
+ * Print what the export omits. Do so only the first time that it is ready, not after each
+ * retry.
+ */
+static void print_left_out(const struct cli_export *e, const json_t *export)
+{
+    const json_t *content;
+    size_t i;
+
+    if (e->url)
+        return;
+    json_array_foreach (dc_json_at(export, "status.contents"), i, content) {
+        dc_autobuf struct dc_buf clean = DC_BUF(4 * DC_KIB);
+
+        cli_text_clean(&clean, dc_json_text_or_empty(content, "leftOut"));
+        if (clean.len > 0)
+            fprintf(stderr, "decant download: left out of %s: %s\n",
+                    dc_json_text_or_empty(content, "name"), clean.data);
+    }
+}
+
+static enum cli_progress check_export(void *arg, struct dc_buf *state, struct dc_err *err)
+{
+    struct cli_export *e = arg;
+    dc_autojson json_t *export = NULL;
+
+    if (cli_get(e->session, DC_KUBE_VOLUMEEXPORT, e->name, &export, err) != DC_KUBE_DONE)
+        return CLI_FAILED;
+    if (dc_json_has_condition(export, "Ready")) {
+        print_left_out(e, export);
+        return take_access(e, export, err) == 0 ? CLI_DONE : CLI_FAILED;
+    }
+    if (dc_json_text_is(export, "status.phase", "Terminated")) {
+        (void)dc_fail(err, DC_PRECONDITION, 0,
+                      "VolumeExport %s has expired. Try again after running: kubectl delete "
+                      "volumeexport %s %s",
+                      e->name, e->name, e->session->scope);
+        return CLI_FAILED;
+    }
+    cli_describe_condition(cli_get_condition(export, "Ready"), state);
+    return CLI_WAITS;
+}
+
+int cli_export_await(struct cli_export *e, uint64_t until_ns, struct dc_err *err)
+{
+    return cli_wait(e->session, check_export, e, until_ns, err) == CLI_DONE ? 0 : -1;
+}
+
+void cli_export_end(struct cli_export *e)
+{
+    dc_autojson json_t *deleted = NULL;
+    struct dc_err ignored = {0};
+
+    if (e->made && e->session->interrupted)
+        cli_set_unfinished(e->session,
+                           "VolumeExport %s remains until it expires. Run the same command to "
+                           "continue, or cancel with:\n  kubectl delete volumeexport %s %s\n",
+                           e->name, e->name, e->session->scope);
+    else if (e->made)
+        (void)ask_api(e, DC_KUBE_DELETE, DC_KUBE_VOLUMEEXPORT, e->name, NULL, &deleted,
+                      &ignored);
+    free_access(e);
+}

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/transfer/download_file.c - writes a download to FILE.part, and renames it once it is
+ * verified.
+ */
+#include "cli/transfer/download.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/num.h"
+#include "base/text/buf.h"
+#include "base/text/text.h"
+#include "cli/transfer/upload.h"
+#include "decant/cleanup.h"
+
+static int open_stdout(struct cli_target *t, struct dc_err *err)
+{
+    if (isatty(STDOUT_FILENO))
+        return dc_fail(err, DC_DEVICE, 0,
+                       "standard output is a terminal. Redirect it to a file or a pipe");
+    t->part = strdup("the output");
+    return t->part ? dc_digest_new("sha256", &t->stream_digest, err)
+                   : dc_fail(err, DC_NO_MEMORY, 0, "target");
+}
+
+static int write_stdout(struct cli_target *t, const void *data, size_t len, struct dc_err *err)
+{
+    if (fwrite(data, 1, len, stdout) != len || fflush(stdout) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "write to standard output");
+    t->size += len;
+    return dc_digest_add(t->stream_digest, data, len, err);
+}
+
+int cli_target_open(const char *path, struct cli_target *ret, struct dc_err *err)
+{
+    struct stat st;
+
+    *ret = (struct cli_target){.path = path, .fd = -1};
+    if (strcmp(path, "-") == 0)
+        return open_stdout(ret, err);
+    if (dc_ends_with(path, "/") || (stat(path, &st) == 0 && S_ISDIR(st.st_mode)))
+        return dc_fail(err, DC_DEVICE, 0,
+                       "cannot download into the directory %s. Set --to to a file, such as "
+                       "files.tar.gz or disk.qcow2",
+                       path);
+    if (lstat(path, &st) == 0)
+        return dc_fail(err, DC_EXISTS, 0, "%s exists; delete it, or name another file", path);
+    ret->part = dc_asprintf("%s.part", path);
+    if (!ret->part)
+        return dc_fail(err, DC_NO_MEMORY, 0, "target");
+    ret->fd = open(ret->part, O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+    if (ret->fd < 0 || fstat(ret->fd, &st) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "open %s", ret->part);
+    ret->size = (uint64_t)st.st_size;
+    return 0;
+}
+
+void cli_target_close(struct cli_target *t)
+{
+    struct stat st;
+
+    if (t->fd >= 0 && fstat(t->fd, &st) == 0 && st.st_size == 0)
+        (void)unlink(t->part); /* An empty file has nothing to resume. */
+    if (t->stream_digest)
+        dc_digest_free(dc_steal(t->stream_digest));
+    dc_close_at(&t->fd);
+    free(t->part);
+    t->part = NULL;
+}
+
+int cli_target_write(struct cli_target *t, const void *data, size_t len, struct dc_err *err)
+{
+    const char *from = data;
+
+    if (t->stream_digest)
+        return write_stdout(t, data, len, err);
+    if (dc_all_zero(data, len)) {
+        if (ftruncate(t->fd, (off_t)(t->size + len)) != 0)
+            return dc_fail(err, errno == ENOSPC ? DC_NO_SPACE : DC_DEVICE, errno, "write %s",
+                           t->part);
+        t->size += len;
+        return 0;
+    }
+    while (len > 0) {
+        ssize_t n = pwrite(t->fd, from, len, (off_t)t->size);
+
+        if (n < 0 && errno == EINTR)
+            continue;
+        if (n <= 0)
+            return dc_fail(err, errno == ENOSPC ? DC_NO_SPACE : DC_DEVICE, errno, "write %s",
+                           t->part);
+        from += n;
+        len -= (size_t)n;
+        t->size += (uint64_t)n;
+    }
+    return 0;
+}
+
+int cli_target_reset(struct cli_target *t, struct dc_err *err)
+{
+    if (t->stream_digest)
+        return t->size == 0 ? 0
+                            : dc_fail(err, DC_CHANGED, 0,
+                                      "the download has to start over. Discard the output, and "
+                                      "run the command again");
+    if (ftruncate(t->fd, 0) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "write %s", t->part);
+    t->size = 0;
+    return 0;
+}
+
+int cli_target_digest(const struct cli_target *t, bool (*step)(void *arg, uint64_t done),
+                      void *arg, char ret[DC_DIGEST_TEXT], struct dc_err *err)
+{
+    const struct cli_upload_file image = {.path = t->part, .fd = t->fd, .size = t->size};
+
+    if (t->stream_digest)
+        return dc_digest_finish(t->stream_digest, ret, err);
+    return cli_upload_file_digest(&image, "sha256", step, arg, ret, err);
+}
+
+/* Like rename(), but fails with EEXIST instead of replacing a file. */
+static int rename_if_absent(const char *from, const char *to)
+{
+    const int rc = renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE);
+    struct stat st;
+
+    if (rc == 0 || errno != EINVAL)
+        return rc;
+    /* NFS does not support RENAME_NOREPLACE. */
+    if (link(from, to) == 0)
+        return unlink(from);
+    /* Some FUSE file systems lack hard links too, so only a non-atomic check is possible. */
+    if (errno != EEXIST && lstat(to, &st) == 0)
+        errno = EEXIST;
+    return errno == ENOENT ? rename(from, to) : -1;
+}
+
+int cli_target_finish(struct cli_target *t, struct dc_err *err)
+{
+    if (t->stream_digest)
+        return 0;
+    if (fsync(t->fd) != 0)
+        return dc_fail(err, DC_DEVICE, errno, "write %s", t->part);
+    if (rename_if_absent(t->part, t->path) == 0)
+        return 0;
+    return dc_fail(err, DC_DEVICE, errno, "rename %s to %s", t->part, t->path);
+}

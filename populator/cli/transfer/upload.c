@@ -1,0 +1,477 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * cli/transfer/upload.c - decant upload: populates a PVC from a local file.
+ *
+ * The command computes the checksum, finds or creates the PVC and its Upload, and waits until
+ * that is ready. It then asks the gateway where to resume, sends the data, and waits until the
+ * PVC is Bound.
+ *
+ * After a lost connection it fetches the token and offset again, until there has been no
+ * progress for --patience seconds. A later run resumes if the Upload's annotation identifies
+ * the same file.
+ */
+#include "cli/commands.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/error_advice.h"
+#include "base/num.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
+#include "cli/common/content_type.h"
+#include "cli/common/find_installation.h"
+#include "cli/common/text_output.h"
+#include "cli/transfer/upload.h"
+#include "copy/progress.h"
+
+#define AGAIN_MS 1000u
+
+struct upload {
+    const struct cli_settings *s;
+    struct cli_session session;
+    struct cli_upload_file image;
+    struct cli_upload_claim awaited;
+    struct cli_gateway gateway;
+    struct cli_forward *forward;
+    struct copy_display display;
+    struct dc_fill_progress progress;
+    char checksum[DC_DIGEST_TEXT];
+    /* Use a port-forward, because of --forward or because the gateway is unreachable. */
+    bool by_forward;
+    bool by_system; /* Use the system's CAs, because Decant's CA did not verify the gateway. */
+    bool sending;   /* This run has sent some data. */
+    uint64_t resumed;
+    uint64_t moved_ns; /* Time of the last progress. */
+    uint64_t begun_ns;
+    unsigned refused; /* Number of consecutive token rejections. */
+    enum copy_exit code;
+};
+
+static void show_progress(struct upload *u)
+{
+    copy_display_take(&u->display, &u->progress);
+}
+
+static uint64_t get_deadline(const struct upload *u)
+{
+    return u->moved_ns + u->s->patience_s * DC_NS_PER_S;
+}
+
+/* --- Checksum --- */
+
+static bool on_digest(void *arg, uint64_t done)
+{
+    struct upload *u = arg;
+    struct dc_err ignored = {0}; /* An event loop error would recur in a later call. */
+
+    u->progress.state = DC_FILL_VERIFYING;
+    u->progress.image = u->image.size;
+    u->progress.verified = done;
+    show_progress(u);
+    (void)dc_loop_step(u->session.loop, 0, &ignored);
+    return !u->session.interrupted;
+}
+
+static int take_checksum(struct upload *u, const char *wanted, struct dc_err *err)
+{
+    if (!u->s->checksum)
+        return 0;
+    copy_display_open(&u->display, u->session.loop, (enum copy_progress)u->s->progress);
+    int rc = cli_upload_file_digest(&u->image, wanted, on_digest, u, u->checksum, err);
+    copy_display_close(&u->display, rc == 0);
+    u->awaited.checksum = u->checksum;
+    u->code = rc == 0                   ? COPY_EXIT_OK
+              : err->kind == DC_CORRUPT ? COPY_EXIT_IMAGE
+                                        : COPY_EXIT_SOURCE;
+    return rc;
+}
+
+/* --- Connecting to the gateway --- */
+
+static int choose_route(struct upload *u, struct dc_err *err)
+{
+    const char *to = u->forward ? cli_forward_to(u->forward) : NULL;
+    char ns[254];
+
+    u->gateway.url = u->awaited.url;
+    u->gateway.token = u->awaited.token;
+    u->gateway.ca_pem = u->s->ca_file || u->by_system ? NULL : u->awaited.ca;
+    u->gateway.connect_to = NULL;
+    if (!u->by_forward)
+        return 0;
+    if (!to) {
+        cli_forward_close(u->forward);
+        u->forward = NULL;
+        if (u->s->gateway_ns)
+            (void)snprintf(ns, sizeof ns, "%s", u->s->gateway_ns);
+        else
+            cli_gateway_ns(&u->session, u->awaited.url, ns, sizeof ns);
+        if (cli_forward_open(&u->session, u->s, ns, &u->forward, err) != 0)
+            return -1;
+        to = cli_forward_to(u->forward);
+    }
+    u->gateway.connect_to = to;
+    return 0;
+}
+
+/*
+ * After a certificate error, switch to the system's CAs and return true. An administrator may
+ * have given the gateway a publicly trusted certificate.
+ */
+static bool try_system(struct upload *u, const struct cli_gateway_reply *reply)
+{
+    if (!u->gateway.ca_pem || reply->status != 0 || reply->err.kind != DC_DENIED)
+        return false;
+    u->by_system = true;
+    return true;
+}
+
+/*
+ * After a connection error, switch to a port-forward and return true. The URL may work only
+ * inside the cluster.
+ */
+static bool try_forward(struct upload *u, const struct cli_gateway_reply *reply)
+{
+    if (u->by_forward || u->s->url || u->sending || reply->status != 0 ||
+        reply->err.kind != DC_REMOTE)
+        return false;
+    cli_notify(&u->session,
+               "the gateway is not reachable directly; using kubectl port-forward");
+    u->by_forward = true;
+    return true;
+}
+
+/* --- One upload attempt --- */
+
+enum step { STEP_DONE, STEP_AGAIN, STEP_FAILED };
+
+/* Decide whether a failed request is fatal or should be retried. */
+static enum step judge_answer(struct upload *u, const struct cli_gateway_reply *reply,
+                              struct dc_err *err)
+{
+    enum dc_err_kind kind = reply->status > 0 ? dc_err_kind_of(reply->reason) : reply->err.kind;
+    const char *text = reply->status > 0 ? reply->message : reply->err.msg;
+
+    if (reply->status == 0) {
+        if (kind == DC_REMOTE || kind == DC_TIMEOUT || kind == DC_UNAVAILABLE ||
+            kind == DC_CANCELLED)
+            return STEP_AGAIN;
+        *err = reply->err;
+        dc_err_advise(err, DC_FOR_LOCAL_COMMAND);
+        return STEP_FAILED;
+    }
+    bool token = reply->status == 401 || reply->status == 403;
+    /* Retry a rejected token once, since it may just have been renewed. */
+    bool passes = reply->status == 404 || reply->status >= 500 ||
+                  (reply->status == 409 && (kind == DC_PRECONDITION || u->sending)) ||
+                  (token && ++u->refused < 2);
+    if (!token)
+        u->refused = 0;
+    if (passes)
+        return STEP_AGAIN;
+    (void)dc_fail(err, kind == DC_OK ? DC_REMOTE : kind, 0, "%s", text);
+    cli_upload_advise_on_space(&u->awaited, err);
+    return STEP_FAILED;
+}
+
+static void on_sent(void *arg, uint64_t upto)
+{
+    struct upload *u = arg;
+
+    u->moved_ns = dc_clock_ns();
+    u->progress.written = u->progress.pulled = upto;
+    u->progress.state = upto == u->image.size ? DC_FILL_FLUSHING : DC_FILL_WRITING;
+    show_progress(u);
+}
+
+/*
+ * Return the offset to resume at, or 0 unless the data received so far is known to come from
+ * this file.
+ */
+static uint64_t first_byte(const struct upload *u, const struct cli_gateway_reply *reply)
+{
+    bool same = reply->offset > 0 && reply->length == u->image.size &&
+                reply->offset < u->image.size &&
+                !cli_upload_has_other_file(&u->awaited, u->image.mark) &&
+                (u->sending || cli_upload_claim_begun(&u->awaited, u->image.mark));
+
+    return same ? reply->offset : 0;
+}
+
+/*
+ * Prepare to send from offset 0. Old data of the same length is discarded before the Upload
+ * gets this file's fingerprint: if the PUT never arrived, a retry would resume on that data.
+ */
+static enum step begin_file(struct upload *u, const struct cli_gateway_reply *status,
+                            struct dc_err *err)
+{
+    struct cli_gateway_reply reply;
+
+    if (status->offset > 0 && status->length == u->image.size) {
+        if (cli_gateway_discard(&u->gateway, &reply, err) != 0)
+            return STEP_FAILED;
+        if (reply.status != 204)
+            return judge_answer(u, &reply, err);
+    }
+    return cli_upload_claim_note(&u->awaited, u->image.mark, err) == 0 ? STEP_DONE
+                                                                       : STEP_FAILED;
+}
+
+static enum step put_image(struct upload *u, const struct cli_gateway_reply *asked,
+                           struct dc_err *err)
+{
+    struct cli_put p = {
+        .image = &u->image, .from = first_byte(u, asked), .sent = on_sent, .arg = u};
+    struct cli_gateway_reply reply;
+
+    const enum step begun = p.from == 0 ? begin_file(u, asked, err) : STEP_DONE;
+    if (begun != STEP_DONE)
+        return begun;
+    if (p.from > 0 && !u->sending)
+        u->resumed = u->progress.resumed = p.from;
+    u->progress.image = u->progress.total = u->image.size;
+    u->progress.written = u->progress.pulled = p.from;
+    u->progress.retries += u->sending;
+    u->progress.state = DC_FILL_WRITING;
+    show_progress(u);
+    int rc = cli_gateway_put(&u->gateway, &p, &reply, err);
+    if (rc != 0) {
+        u->code = err->kind == DC_CANCELLED ? COPY_EXIT_INTERRUPTED : COPY_EXIT_SOURCE;
+        return STEP_FAILED;
+    }
+    u->sending = u->sending || u->progress.written > p.from;
+    if (reply.status == 200)
+        return STEP_DONE;
+    return judge_answer(u, &reply, err);
+}
+
+/*
+ * Whether all data has arrived although the response was lost. A later status request then
+ * gives the result.
+ */
+static bool all_is_there(const struct upload *u, const struct cli_gateway_reply *reply)
+{
+    return u->sending && reply->offset == u->image.size && reply->length == u->image.size;
+}
+
+static enum step try_once(struct upload *u, struct dc_err *err)
+{
+    struct cli_gateway_reply reply;
+
+    switch (cli_upload_claim_ready(&u->awaited, get_deadline(u), err)) {
+    case CLI_AWAITS_BYTES:
+        break;
+    case CLI_AWAITS_NOTHING:
+        if (u->sending)
+            return STEP_DONE;
+        (void)dc_fail(err, DC_PRECONDITION, 0,
+                      "PVC %s/%s is already populated, and accepts only one upload. Choose "
+                      "another name for --to",
+                      u->awaited.ns, u->awaited.claim);
+        return STEP_FAILED;
+    case CLI_AWAITS_FAILED:
+        u->code = u->awaited.failed ? COPY_EXIT_WRONG : COPY_EXIT_OK;
+        return STEP_FAILED;
+    }
+    if (choose_route(u, err) != 0 || cli_gateway_get_status(&u->gateway, &reply, err) != 0)
+        return STEP_FAILED;
+    if (reply.status == 200 && reply.filled)
+        return STEP_DONE;
+    if (reply.status == 200 && (!reply.ready || all_is_there(u, &reply)))
+        return STEP_AGAIN;
+    if (reply.status == 200)
+        return put_image(u, &reply, err);
+    return try_forward(u, &reply) || try_system(u, &reply) ? STEP_AGAIN
+                                                           : judge_answer(u, &reply, err);
+}
+
+static int send_all(struct upload *u, struct dc_err *err)
+{
+    for (;;) {
+        enum step step = try_once(u, err);
+
+        if (step != STEP_AGAIN)
+            return step == STEP_DONE ? 0 : -1;
+        if (dc_clock_ns() >= get_deadline(u))
+            return dc_fail(err, DC_TIMEOUT, 0,
+                           "nothing has moved for %" PRIu64 " s (--patience)",
+                           u->s->patience_s);
+        if (cli_pause(&u->session, AGAIN_MS, err) != 0)
+            return -1;
+    }
+}
+
+/* --- The command --- */
+
+static enum copy_exit exit_of(const struct upload *u, const struct dc_err *err)
+{
+    if (u->code != COPY_EXIT_OK)
+        return u->code;
+    switch ((int)err->kind) {
+    case DC_CORRUPT:
+    case DC_UNSUPPORTED:
+    case DC_BAD_INPUT:
+        return COPY_EXIT_IMAGE;
+    case DC_NO_SPACE:
+    case DC_BUSY:
+        return COPY_EXIT_TARGET;
+    default:
+        return cli_exit_of(err);
+    }
+}
+
+static int print_report(const struct upload *u, struct dc_err *err)
+{
+    double seconds = (double)(dc_clock_ns() - u->begun_ns) / (double)DC_NS_PER_S;
+    char size[DC_SIZE_TEXT], rate[DC_SIZE_TEXT], from[DC_SIZE_TEXT];
+    uint64_t sent = u->image.size - u->resumed;
+    dc_autofree char *text = NULL;
+
+    if (u->s->output == CLI_OUTPUT_JSON) {
+        dc_autojson json_t *j = json_pack(
+            "{ss ss sI sI sf ss*}", "namespace", u->awaited.ns, "claim", u->awaited.claim,
+            "bytes", (json_int_t)u->image.size, "resumed", (json_int_t)u->resumed, "seconds",
+            seconds, "checksum", u->checksum[0] ? u->checksum : NULL);
+
+        text = cli_format_json(j);
+    } else {
+        text =
+            dc_asprintf("%s/%s is populated: %s in %.1f s, %s/s%s%s%s%s\n", u->awaited.ns,
+                        u->awaited.claim, dc_size_text(u->image.size, size), seconds,
+                        dc_size_text((uint64_t)((double)sent / DC_MAX(seconds, 0.001)), rate),
+                        u->resumed > 0 ? ", gone on at " : "",
+                        u->resumed > 0 ? dc_size_text(u->resumed, from) : "",
+                        u->checksum[0] ? ", " : "", u->checksum);
+    }
+    return text ? cli_print(text, err) : dc_fail(err, DC_NO_MEMORY, 0, "report");
+}
+
+static int check_file_name(const struct cli_settings *s, mode_t type, struct dc_err *err)
+{
+    const char *name = s->file_name;
+
+    if (!name && S_ISFIFO(type) && s->content == CLI_CONTENT_FILES)
+        return dc_fail(err, DC_BAD_INPUT, 0, "data from a pipe has no name. Set --file-name");
+    if (!name)
+        return 0;
+    if (S_ISDIR(type) || s->content == CLI_CONTENT_IMAGE || s->content == CLI_CONTENT_ARCHIVE)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--file-name applies only to a single file that is stored unchanged");
+    if (!name[strspn(name, ".")] || strchr(name, '/') || strlen(name) > NAME_MAX)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "--file-name must be a name without a directory, such as dump.sql");
+    return 0;
+}
+
+/* A missing file is reported before the cluster is contacted. */
+static int open_source_and_session(struct upload *u, struct dc_err *err)
+{
+    const char *path = u->s->file;
+    struct stat st = {.st_mode = S_IFIFO};
+
+    if (strcmp(path, "-") != 0 && stat(path, &st) != 0)
+        st.st_mode = 0;
+    u->code = COPY_EXIT_USAGE;
+    if (cli_check_content_options(
+            u->s, S_ISDIR(st.st_mode) ? CLI_CONTENT_ARCHIVE : (enum cli_content)u->s->content,
+            err) != 0)
+        return -1;
+    if (check_file_name(u->s, st.st_mode, err) != 0)
+        return -1;
+    u->code = COPY_EXIT_SOURCE;
+    const bool is_directory = S_ISDIR(st.st_mode) && u->s->content != CLI_CONTENT_IMAGE;
+    if (!is_directory && !S_ISFIFO(st.st_mode) &&
+        cli_upload_file_open(path, &u->image, err) != 0)
+        return -1;
+    u->code = COPY_EXIT_OK;
+    if (cli_session_open(&u->session, u->s, err) != 0)
+        return -1;
+    if (u->image.fd >= 0 || (is_directory ? cli_upload_open_directory : cli_upload_open_stream)(
+                                &u->session, path, &u->image, err) == 0) {
+        u->image.is_stream = S_ISFIFO(st.st_mode);
+        return 0;
+    }
+    u->code = u->session.interrupted ? COPY_EXIT_INTERRUPTED : COPY_EXIT_SOURCE;
+    return -1;
+}
+
+static int prepare_objects(struct upload *u, struct dc_err *err)
+{
+    char algorithm[16];
+
+    if (cli_upload_claim_find(&u->awaited, err) != 0 ||
+        cli_upload_inspect(&u->awaited, &u->image, err) != 0)
+        return -1;
+    if (cli_check_content_options(u->s, u->awaited.content, err) != 0) {
+        u->code = COPY_EXIT_USAGE;
+        return -1;
+    }
+    /*
+     * The user's checksum covers the plain file, so compute another for the tar archive that
+     * the agent receives.
+     */
+    (void)snprintf(algorithm, sizeof algorithm, "%.*s", (int)strcspn(u->checksum, ":"),
+                   u->checksum);
+    if (u->awaited.content == CLI_CONTENT_FILES &&
+        (cli_upload_wrap_file(&u->image, u->s->file_name, err) != 0 ||
+         take_checksum(u, algorithm, err) != 0))
+        return -1;
+    return cli_upload_claim_create(&u->awaited, err);
+}
+
+static int run_upload(struct upload *u, struct dc_err *err)
+{
+    const struct cli_settings *s = u->s;
+
+    if (open_source_and_session(u, err) != 0 ||
+        dc_http_new(u->session.loop, &u->gateway.http, err) != 0 ||
+        take_checksum(u, s->checksum, err) != 0)
+        return -1;
+    u->awaited.session = u->gateway.session = &u->session;
+    u->awaited.settings = s;
+    u->awaited.ns = s->ns ? s->ns : u->session.config.ns;
+    u->awaited.claim = s->claim;
+    u->gateway.ca_file = s->ca_file;
+    u->gateway.insecure = s->insecure;
+    u->by_forward = s->forward;
+    if (prepare_objects(u, err) != 0)
+        return -1;
+    if (s->dry_run)
+        return 0;
+    u->begun_ns = u->moved_ns = dc_clock_ns();
+    u->progress = (struct dc_fill_progress){0};
+    copy_display_open(&u->display, u->session.loop, (enum copy_progress)s->progress);
+    int rc = send_all(u, err);
+    copy_display_close(&u->display, rc == 0);
+    if (rc != 0)
+        return -1;
+    u->moved_ns = dc_clock_ns();
+    if (cli_upload_claim_bound(&u->awaited, get_deadline(u), err) == 0)
+        return print_report(u, err);
+    if (u->awaited.failed)
+        u->code = COPY_EXIT_WRONG;
+    return -1;
+}
+
+enum copy_exit cli_upload(const struct cli_settings *s)
+{
+    struct upload u = {.s = s, .session.settings = s, .image.fd = -1};
+    struct dc_err err = {0};
+    enum copy_exit code = COPY_EXIT_OK;
+
+    if (s->forward && s->url) {
+        fprintf(stderr, "decant upload: --forward cannot be combined with --url\n");
+        return COPY_EXIT_USAGE;
+    }
+    if (run_upload(&u, &err) != 0)
+        code = exit_of(&u, &err);
+    cli_forward_close(u.forward);
+    dc_http_free(u.gateway.http);
+    cli_upload_claim_done(&u.awaited);
+    cli_upload_file_close(&u.image);
+    return cli_finish(&u.session, code, &err);
+}

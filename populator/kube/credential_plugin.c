@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: Apache-2.0
+/* kube/credential_plugin.c - runs a kubeconfig's credential plugin, and parses its output. */
+#include "kube/credential_plugin.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/num.h"
+#include "base/system/credential_helper.h"
+#include "base/text/buf.h"
+#include "base/time/clock.h"
+
+#define WORDS_MAX 64 /* Maximum number of arguments, and of environment variables. */
+#define GROUP     "client.authentication.k8s.io/"
+
+extern char **environ;
+
+/* A NULL-terminated argv or environment for posix_spawn(). */
+struct words {
+    char **word;
+    size_t n;
+};
+
+static void words_done(struct words *w)
+{
+    for (size_t i = 0; i < w->n; i++)
+        free(w->word[i]);
+    free(w->word);
+}
+
+static int words_new(size_t max, struct words *ret, struct dc_err *err)
+{
+    ret->word = calloc(max + 1, sizeof *ret->word);
+    return ret->word ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "exec");
+}
+
+static int words_take(struct words *w, char *word, struct dc_err *err)
+{
+    if (!word)
+        return dc_fail(err, DC_NO_MEMORY, 0, "exec");
+    w->word[w->n++] = word;
+    return 0;
+}
+
+/*
+ * Build the plugin's argv. A relative path is resolved against the kubeconfig's directory, and
+ * a bare name is looked up in PATH.
+ */
+static int make_args(const char *dir, const json_t *exec, struct words *ret, struct dc_err *err)
+{
+    const char *command = dc_json_text_or_empty(exec, "command");
+    const json_t *item, *args = json_object_get(exec, "args");
+    bool beside = strchr(command, '/') && command[0] != '/';
+    size_t i;
+
+    if (!command[0] || json_array_size(args) > WORDS_MAX)
+        return dc_fail(err, DC_BAD_INPUT, 0, "exec: a command and at most %d args are expected",
+                       WORDS_MAX);
+    if (words_new(WORDS_MAX + 1, ret, err) != 0 ||
+        words_take(ret, beside ? dc_asprintf("%s/%s", dir, command) : strdup(command), err) !=
+            0)
+        return -1;
+    json_array_foreach (args, i, item) {
+        const char *text = json_string_value(item);
+
+        if (!text)
+            return dc_fail(err, DC_BAD_INPUT, 0, "exec: args must be texts (in quotes)");
+        if (words_take(ret, strdup(text), err) != 0)
+            return -1;
+    }
+    return 0;
+}
+
+/*
+ * Set *ret to whether the plugin may prompt the user. interactiveMode defaults to IfAvailable,
+ * as in v1beta1.
+ */
+static int check_mode(const json_t *exec, bool *ret, struct dc_err *err)
+{
+    const char *mode = dc_json_text_or_empty(exec, "interactiveMode");
+    bool terminal = isatty(STDIN_FILENO);
+
+    *ret = terminal && strcmp(mode, "Never") != 0;
+    if (strcmp(mode, "Always") == 0 && !terminal)
+        return dc_fail(err, DC_DENIED, 0,
+                       "it needs user input (interactiveMode Always), and standard input is "
+                       "not a terminal");
+    if (mode[0] && strcmp(mode, "Never") != 0 && strcmp(mode, "IfAvailable") != 0 &&
+        strcmp(mode, "Always") != 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "interactiveMode is \"%s\": expected Never, IfAvailable or Always",
+                       mode);
+    return 0;
+}
+
+/*
+ * Return the cluster's kubeconfig extension for exec plugins, which may be any JSON value, or
+ * NULL.
+ */
+static json_t *find_config(const json_t *cluster)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (json_object_get(cluster, "extensions"), i, item)
+        if (dc_json_text_is(item, "name", GROUP "exec"))
+            return json_object_get(item, "extension");
+    return NULL;
+}
+
+/* Build the plugin's environment entry KUBERNETES_EXEC_INFO. */
+static char *make_info(const json_t *exec, const json_t *cluster, bool interactive)
+{
+    static const char *const keys[] = {"server", "tls-server-name", "insecure-skip-tls-verify",
+                                       "certificate-authority-data"};
+    dc_autojson json_t *about = json_object();
+    dc_autojson json_t *info =
+        json_pack("{ss ss s{sb}}", "apiVersion", dc_json_text_or_empty(exec, "apiVersion"),
+                  "kind", "ExecCredential", "spec", "interactive", interactive);
+
+    for (size_t i = 0; about && i < DC_LEN(keys); i++)
+        if (json_object_get(cluster, keys[i]))
+            (void)json_object_set(about, keys[i], json_object_get(cluster, keys[i]));
+    if (about && find_config(cluster))
+        (void)json_object_set(about, "config", find_config(cluster));
+    if (info && about && dc_json_bool(exec, "provideClusterInfo"))
+        (void)json_object_set(json_object_get(info, "spec"), "cluster", about);
+    dc_autofree char *text = info ? dc_json_text(info) : NULL;
+    return text ? dc_asprintf("KUBERNETES_EXEC_INFO=%s", text) : NULL;
+}
+
+/*
+ * Whether the environment `w` already sets the NAME of `variable`, which has the form
+ * NAME=value.
+ */
+static bool names_variable(const struct words *w, const char *variable)
+{
+    size_t len = strcspn(variable, "=") + 1;
+
+    for (size_t i = 0; i < w->n; i++)
+        if (strncmp(w->word[i], variable, len) == 0)
+            return true;
+    return false;
+}
+
+static int make_env(const json_t *exec, const json_t *cluster, bool interactive,
+                    struct words *ret, struct dc_err *err)
+{
+    const json_t *item, *env = json_object_get(exec, "env");
+    size_t own = 0, i;
+
+    while (environ[own])
+        own++;
+    if (json_array_size(env) > WORDS_MAX)
+        return dc_fail(err, DC_BAD_INPUT, 0, "exec: at most %d env are expected", WORDS_MAX);
+    if (words_new(own + WORDS_MAX + 1, ret, err) != 0)
+        return -1;
+    if (words_take(ret, make_info(exec, cluster, interactive), err) != 0)
+        return -1;
+    json_array_foreach (env, i, item)
+        if (words_take(ret,
+                       dc_asprintf("%s=%s", dc_json_text_or_empty(item, "name"),
+                                   dc_json_text_or_empty(item, "value")),
+                       err) != 0)
+            return -1;
+    for (i = 0; i < own; i++)
+        if (!names_variable(ret, environ[i]) && words_take(ret, strdup(environ[i]), err) != 0)
+            return -1;
+    return 0;
+}
+
+/* --- Parsing the plugin's output --- */
+
+static int copy_member(const json_t *status, const char *key, char **ret, struct dc_err *err)
+{
+    const char *text = dc_json_text_or_empty(status, key);
+
+    if (!text[0])
+        return 0;
+    *ret = strdup(text);
+    return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "exec");
+}
+
+static int take_credentials(const json_t *exec, const json_t *answer,
+                            struct dc_kube_config *ret, struct dc_err *err)
+{
+    const char *version = dc_json_text_or_empty(answer, "apiVersion");
+    const json_t *status = json_object_get(answer, "status");
+
+    if (!dc_json_text_is(answer, "kind", "ExecCredential") ||
+        strcmp(version, dc_json_text_or_empty(exec, "apiVersion")) != 0)
+        return dc_fail(err, DC_CORRUPT, 0, "its answer is not an ExecCredential of %s",
+                       dc_json_text_or_empty(exec, "apiVersion"));
+    if (copy_member(status, "token", &ret->token, err) != 0 ||
+        copy_member(status, "clientCertificateData", &ret->cert_pem, err) != 0 ||
+        copy_member(status, "clientKeyData", &ret->key_pem, err) != 0)
+        return -1;
+    if (!ret->cert_pem != !ret->key_pem)
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "its answer has a certificate or a key: both are expected, or none");
+    if (!ret->token && !ret->cert_pem)
+        return dc_fail(err, DC_CORRUPT, 0,
+                       "its answer has no token, and no certificate with key");
+    const char *until = dc_json_text_or_empty(status, "expirationTimestamp");
+    if (until[0] && !dc_clock_parse(until, &ret->expires_ms))
+        return dc_fail(err, DC_CORRUPT, 0, "expirationTimestamp \"%.40s\" is not a time",
+                       until);
+    return 0;
+}
+
+static int ask_program(const char *dir, const json_t *exec, const json_t *cluster,
+                       struct dc_kube_config *ret, struct dc_err *err)
+{
+    DC_AUTO(words_done) struct words args = {0}, env = {0};
+    DC_AUTO(dc_child_output_done) struct dc_buf out = {0};
+    dc_autojson json_t *answer = NULL;
+    bool interactive = false;
+
+    if (check_mode(exec, &interactive, err) != 0 || make_args(dir, exec, &args, err) != 0 ||
+        make_env(exec, cluster, interactive, &env, err) != 0 ||
+        dc_child_run(&(struct dc_child){.args = args.word,
+                                        .env = env.word,
+                                        .input = interactive ? NULL : "",
+                                        .hint = dc_json_text_or_empty(exec, "installHint")},
+                     &out, err) != 0)
+        return -1;
+    if (dc_json_parse(out.data ? out.data : "", out.len, &answer, err) != 0)
+        return dc_wrap(err, "its answer");
+    return take_credentials(exec, answer, ret, err);
+}
+
+int dc_kube_exec(const char *dir, const json_t *exec, const json_t *cluster,
+                 struct dc_kube_config *ret, struct dc_err *err)
+{
+    const char *version = dc_json_text_or_empty(exec, "apiVersion");
+
+    if (strcmp(version, GROUP "v1") != 0 && strcmp(version, GROUP "v1beta1") != 0)
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "exec: apiVersion is \"%s\": expected " GROUP "v1 or v1beta1", version);
+    if (ask_program(dir, exec, cluster, ret, err) != 0)
+        return dc_wrap(err, "exec %s", dc_json_text_or_empty(exec, "command"));
+    return 0;
+}

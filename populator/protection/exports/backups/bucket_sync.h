@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/backups/bucket_sync.h - has a node agent read a schedule's bucket, and adopt, hold
+ * and delete backups there.
+ *
+ * The agent decides from what it has just read, and status.snapshots mirrors its response
+ * (bucket_status.h). A sync runs after each backup, when the spec or a drill changes, and
+ * periodically. A failed sync does not block new backups.
+ */
+#pragma once
+
+#include "exports/export/bucket_calls.h"
+#include "runtime/schedule/scheduled_snapshot.h"
+
+/* State kept between reconciles. When it is zero-initialised, a sync is due. */
+struct dc_ex_sync {
+    Decant__V1alpha1__SyncBackupsResponse *answer; /* Kept until the status reflects it. */
+    /* The inputs of the last call and of the last successful call, from describe_occasion(). */
+    json_t *asked, *answered;
+    bool has_spared; /* Deletion has been blocked during or since the last call. */
+    int64_t due_s;
+    ProtobufCBinaryData summary; /* Owned. Passed from each response to the next request. */
+    uint64_t full_read_ms;       /* When a request without a summary last forced a full read. */
+    char locked[DC_SCHEDULED_NAME_SIZE]; /* An outdated backup that is still locked, or "". */
+    int64_t locked_until_s;
+    struct dc_ex_failure failure;
+};
+
+/* The inputs for one reconcile. All pointers are borrowed. */
+struct dc_ex_syncing {
+    struct dc_view *view;
+    const json_t *export;
+    struct dc_ex_sync *memory;
+    struct dc_ex_bucket *bucket;
+    const char *mark;    /* The name of the schedule's owner marker in the bucket. */
+    const char *zone;    /* The time zone, or "" for UTC. */
+    const json_t *drill; /* The new status.drill. */
+    const char *writing; /* The snapshot that is being stored, or "". */
+    bool is_refused;     /* The prefix for that snapshot is already in use. */
+    bool owns_url;
+    bool may_delete;
+};
+
+void dc_ex_sync_done(struct dc_ex_sync *y);
+void dc_ex_sync_drop_answer(struct dc_ex_sync *y);
+
+/* Handles a response. Returns false if it does not belong to a sync. */
+bool dc_ex_sync_note_answer(struct dc_view *v, const json_t *export, struct dc_ex_sync *y,
+                            struct dc_ex_bucket *bucket, struct dc_outcome *out);
+
+/*
+ * While adoption is pending, returns a UID in spec.adoptFrom whose VolumeExport still exists in
+ * this cluster, or NULL.
+ */
+const char *dc_ex_find_living_owner(struct dc_view *v, const json_t *export);
+
+bool dc_ex_sync_is_due(const struct dc_ex_syncing *s);
+/*
+ * Starts a sync of the backups in out->status if one is due, unless `out` already has a
+ * request.
+ */
+void dc_ex_sync_act(const struct dc_ex_syncing *s, struct dc_outcome *out);

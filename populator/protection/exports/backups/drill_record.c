@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/backups/drill_record.c - reads and writes the results of restore tests in a list of
+ * backups. Field names are defined in deploy/crds/volumeexports.yaml.
+ */
+#include "exports/backups/drill_record.h"
+
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text/text_list.h"
+#include "exports/bucket_layout.h"
+
+/* Returns the index of the named entry, or the list's size if there is none. */
+static size_t find_entry(const json_t *list, const char *name)
+{
+    size_t i = 0;
+
+    while (i < json_array_size(list) && !dc_json_text_is(json_array_get(list, i), "name", name))
+        i++;
+    return i;
+}
+
+static bool continues_chain(const json_t *list, size_t i)
+{
+    return i > 0 && dc_json_str(json_array_get(list, i), "changesSince");
+}
+
+static size_t find_chain_start(const json_t *list, size_t i)
+{
+    while (continues_chain(list, i))
+        i--;
+    return i;
+}
+
+bool dc_ex_is_trusted(const json_t *entry)
+{
+    return !json_object_get(entry, "damage") && !dc_json_bool(entry, "suspect");
+}
+
+bool dc_ex_can_continue_chain(const json_t *list)
+{
+    const size_t n = json_array_size(list);
+
+    for (size_t i = n > 0 ? find_chain_start(list, n - 1) : 0; i < n; i++)
+        if (!dc_ex_is_trusted(json_array_get(list, i)) ||
+            dc_json_str(json_array_get(list, i), "access"))
+            return false;
+    return true;
+}
+
+bool dc_ex_is_acknowledged(const json_t *export, const json_t *item)
+{
+    const json_t *names = dc_json_at(export, "spec.drill.acknowledgedDamage");
+
+    if (json_is_string(item))
+        return dc_json_texts_have(names, json_string_value(item));
+    if (dc_json_text_is(item, "access", "KeyMissing") &&
+        dc_json_texts_have(names, dc_json_text_or_empty(item, "key")))
+        return true;
+    return (json_object_get(item, "damage") || json_object_get(item, "access")) &&
+           dc_json_texts_have(names, dc_json_text_or_empty(item, "name"));
+}
+
+/* --- Choosing the next backup to test --- */
+
+/*
+ * Without a drill, the completion time counts, because every backup is read back when it is
+ * stored.
+ */
+static int64_t get_read_time(const json_t *entry)
+{
+    return dc_time_s(entry, dc_json_str(entry, "drillTime") ? "drillTime" : "completionTime");
+}
+
+static bool goes_before(const json_t *a, const json_t *b)
+{
+    if (dc_json_bool(a, "suspect") != dc_json_bool(b, "suspect"))
+        return dc_json_bool(a, "suspect");
+    return get_read_time(a) < get_read_time(b);
+}
+
+const char *dc_ex_next_older(const json_t *export, const json_t *list, int64_t since_s)
+{
+    const json_t *next = NULL;
+
+    for (size_t i = 0; i + 1 < json_array_size(list); i++) {
+        const json_t *entry = json_array_get(list, i);
+
+        if (dc_time_s(entry, "drillTime") < since_s && !dc_ex_is_acknowledged(export, entry) &&
+            !dc_json_str(entry, "outdated") && !dc_json_text_is(entry, "access", "Archived") &&
+            (!next || goes_before(entry, next)))
+            next = entry;
+    }
+    return dc_json_str(next, "name");
+}
+
+/* --- Recording results --- */
+
+/*
+ * Replaces an entry, which may be shared, with a modifiable copy. Returns NULL if out of
+ * memory.
+ */
+static json_t *replace_entry(json_t *list, size_t i)
+{
+    json_t *copy = json_copy(json_array_get(list, i));
+
+    return json_array_set_new(list, i, copy) == 0 ? copy : NULL;
+}
+
+static bool suspect_entry(json_t *list, size_t i)
+{
+    return !dc_ex_is_trusted(json_array_get(list, i)) ||
+           dc_json_put(replace_entry(list, i), "suspect", json_true());
+}
+
+static bool suspect_chain(json_t *list, size_t member)
+{
+    size_t i = find_chain_start(list, member);
+
+    do {
+        if (!suspect_entry(list, i))
+            return false;
+    } while (continues_chain(list, ++i));
+    return true;
+}
+
+bool dc_ex_record_verdict(json_t *list, const char *name, enum dc_ex_verdict verdict,
+                          const char *why, int64_t now_s)
+{
+    const size_t at = find_entry(list, name);
+    json_t *entry = replace_entry(list, at);
+
+    /*
+     * The result with the later drillTime wins, so make it increase even if the clock was set
+     * back.
+     */
+    if (!dc_json_put(entry, "drillTime",
+                     dc_ex_time_make(DC_MAX(now_s, dc_time_s(entry, "drillTime") + 1))))
+        return false;
+    if (verdict == DC_EX_UNDECIDED)
+        return true;
+    (void)json_object_del(entry, "suspect"); /* May be absent. */
+    if (verdict == DC_EX_RESTORED) {
+        (void)json_object_del(entry, "damage");
+        return dc_json_put(entry, "restoreTime", dc_ex_time_make(now_s));
+    }
+    const bool is_known = json_object_get(entry, "damage") != NULL;
+    return dc_json_put(entry, "damage", json_string(why)) &&
+           (is_known || suspect_chain(list, at));
+}
+
+/*
+ * Ignores damage found by listing the bucket, because the listing already identifies every
+ * affected backup.
+ */
+static bool is_doubted_by_drill(const json_t *entry)
+{
+    return dc_json_bool(entry, "suspect") ||
+           (json_object_get(entry, "damage") &&
+            dc_time_s(entry, "drillTime") > dc_time_s(entry, "restoreTime"));
+}
+
+bool dc_ex_inherit_suspicion(json_t *list)
+{
+    const size_t last = json_array_size(list) - 1;
+
+    if (json_array_size(list) == 0 || !continues_chain(list, last) ||
+        dc_json_str(json_array_get(list, last), "restoreTime") ||
+        !is_doubted_by_drill(json_array_get(list, last - 1)))
+        return true;
+    return suspect_entry(list, last);
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/backups/lock_renewal.c - extends the object locks of the backups that a schedule
+ * keeps. Field names are defined in deploy/crds/volumeexports.yaml.
+ */
+#include "exports/backups/lock_renewal.h"
+
+#include <stdio.h>
+
+#include "chain/backup_names.h"
+#include "exports/backups/backup_list.h"
+#include "exports/bucket_layout.h"
+#include "exports/export/object_lock.h"
+#include "runtime/schedule/schedule.h"
+
+/*
+ * Returns the end of the nth renewal period after the current one. A period is a quarter of the
+ * lock duration, counted from the export's creation so that exports renew at different times.
+ */
+static int64_t find_quarter_end(const struct dc_view *v, const json_t *export, int64_t n)
+{
+    const int64_t quarter_s = dc_ex_lock_duration(export) / 4;
+    const int64_t created_s = dc_time_s(export, "metadata.creationTimestamp");
+
+    return created_s + ((dc_ex_now(v) - created_s) / quarter_s + 1 + n) * quarter_s;
+}
+
+static void describe_failure(struct dc_ex_renewal *r)
+{
+    (void)snprintf(r->problem, sizeof r->problem,
+                   "the lock of backup %s cannot be extended, and ends at its lockedUntil in "
+                   "status.snapshots: %s",
+                   r->due.name, r->failure.text);
+}
+
+bool dc_ex_renewal_note_answer(struct dc_view *v, const json_t *export, struct dc_ex_renewal *r,
+                               struct dc_ex_bucket *bucket)
+{
+    const unsigned failures = r->failure.count;
+
+    if (v->step == DC_EX_STEP_LOCK_LOGIN)
+        dc_ex_note_login(v, export, bucket, &r->failure);
+    else if (v->step != DC_EX_STEP_LOCK)
+        return false;
+    else if (dc_ex_note_call(v, bucket, NULL, &r->failure))
+        r->done = r->asked;
+    if (r->failure.count > failures)
+        describe_failure(r);
+    return true;
+}
+
+bool dc_ex_renewal_advance(const struct dc_view *v, const json_t *export,
+                           struct dc_ex_renewal *r, json_t *list)
+{
+    json_t *done = dc_json_find(list, "name", r->done.name);
+
+    if (dc_ex_lock_duration(export) == 0)
+        return true;
+    if (done && dc_time_s(done, "lockedUntil") < r->done.until_s &&
+        !dc_json_put(done, "lockedUntil", dc_ex_time_make(r->done.until_s)))
+        return false;
+    r->due.until_s = find_quarter_end(v, export, 1);
+    (void)snprintf(r->due.name, sizeof r->due.name, "%s",
+                   dc_ex_next_to_lock(list, r->due.until_s, r->asked.name));
+    if (!r->due.name[0]) {
+        dc_ex_forget_failure(&r->failure);
+        r->problem[0] = '\0';
+    }
+    return true;
+}
+
+static void ask_to_extend(struct dc_view *v, const json_t *export, struct dc_ex_renewal *r,
+                          struct dc_ex_bucket *bucket, struct dc_outcome *out)
+{
+    Decant__V1alpha1__ExtendLocksRequest request = DECANT__V1ALPHA1__EXTEND_LOCKS_REQUEST__INIT;
+    char mark[sizeof r->asked.name + sizeof "/" DC_BACKUP_OWNER];
+    const struct dc_ex_object_call call = {DC_EX_STEP_LOCK, "ExtendLocks", &request.base,
+                                           &request.mark, mark};
+
+    r->asked = r->due;
+    (void)snprintf(mark, sizeof mark, "%s/" DC_BACKUP_OWNER, r->asked.name);
+    request.owner = dc_ex_borrow(dc_uid(export));
+    request.until = r->asked.until_s;
+    dc_ex_call_any_agent(v, export, bucket, &call, &r->failure, out);
+}
+
+void dc_ex_renewal_act(struct dc_view *v, const json_t *export, struct dc_ex_renewal *r,
+                       struct dc_ex_bucket *bucket, struct dc_outcome *out)
+{
+    const unsigned failures = r->failure.count;
+
+    if (dc_ex_lock_duration(export) == 0)
+        return;
+    dc_ex_wake_at(out, v, find_quarter_end(v, export, 0));
+    if (!r->due.name[0] || out->n_requests > 0 || out->job)
+        return;
+    if (dc_ex_now(v) < r->failure.retry_s) {
+        dc_ex_wake_at(out, v, r->failure.retry_s);
+        return;
+    }
+    if (bucket->has_login)
+        ask_to_extend(v, export, r, bucket, out);
+    else
+        dc_ex_read_login(v, export, bucket, &r->failure, out);
+    if (out->step == DC_EX_STEP_LOGIN)
+        out->step = DC_EX_STEP_LOCK_LOGIN;
+    if (r->failure.count > failures)
+        describe_failure(r);
+}

@@ -1,0 +1,761 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/backups/schedule.c - the reconciler for scheduled backups. Field names are defined in
+ * deploy/crds/volumeexports.yaml.
+ */
+#include "exports/backups/schedule.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text/buf.h"
+#include "exports/backups/backup_list.h"
+#include "exports/backups/bucket_status.h"
+#include "exports/backups/drill.h"
+#include "exports/backups/drill_record.h"
+#include "exports/backups/lock_renewal.h"
+#include "exports/bucket_layout.h"
+#include "exports/export/bucket_calls.h"
+#include "exports/export/object_lock.h"
+#include "exports/export/related_objects.h"
+#include "kube/response_status.h"
+#include "runtime/names.h"
+#include "runtime/schedule/scheduled_snapshot.h"
+#include "shared/source_spec/backup_source.h"
+
+/*
+ * How long a backup may go without progress before it is abandoned for a later snapshot:
+ * FAILING_S if it reports an error, and otherwise SILENT_S.
+ */
+#define FAILING_S 3600
+#define SILENT_S  (24 * 3600)
+
+/*
+ * If a status field is still missing CRD_MS after it was written, an outdated CRD has pruned
+ * it. The write is then retried every CRD_RETRY_MS.
+ */
+#define CRD_MS       5000u
+#define CRD_RETRY_MS 60000u
+
+#define TEXT_SIZE 640
+
+struct state {
+    struct dc_ex_bucket bucket;
+    struct dc_ex_failure failure;
+    struct dc_ex_sync sync;
+
+    enum dc_ex_url url;
+    /*
+     * The UIDs of the export whose owner marker we are about to replace, and of the one that we
+     * replaced.
+     */
+    char rival[DC_UID_SIZE], replaced[DC_UID_SIZE];
+
+    struct dc_ex_renewal renewal;
+
+    /* Before the first backup, dry runs check the permissions that a backup needs. */
+    enum { CHECKS_CHILD, CHECKS_CLONE, ROLE_CHECKED } role_check;
+    struct dc_ex_failure role;
+
+    /* The UID of the last child VolumeExport, its progress, and when that last increased. */
+    char child[DC_UID_SIZE];
+    int64_t progress, progress_s;
+
+    struct dc_ex_drill_memory drill;
+};
+
+/* --- The plan --- */
+
+__attribute__((format(printf, 4, 5))) static void report(struct dc_ex_schedule_plan *p, bool is,
+                                                         const char *reason, const char *fmt,
+                                                         ...)
+{
+    va_list args;
+
+    p->is_good = is;
+    p->reason = reason;
+    va_start(args, fmt);
+    (void)vsnprintf(p->message, sizeof p->message, fmt, args);
+    va_end(args);
+}
+
+static void describe_lateness(const struct dc_ex_scheduled *o, struct dc_ex_schedule_plan *p)
+{
+    char deadline[DC_RFC3339_SIZE];
+
+    dc_clock_rfc3339(o->deadline_s * 1000, false, deadline);
+    if (o->child == DC_EX_CHILD_NONE)
+        report(p, false, "Overdue",
+               "a complete backup was due by %s, and the schedule has taken no snapshot for "
+               "it: see kubectl describe wsnap",
+               deadline);
+    else
+        report(p, false, "Overdue",
+               "a complete backup was due by %s, and snapshot %s is still being stored: "
+               "kubectl get vex shows the progress",
+               deadline, o->storing);
+}
+
+static void describe_lock(const struct dc_ex_scheduled *o, struct dc_ex_schedule_plan *p)
+{
+    const size_t len = strlen(p->message);
+    char until[DC_RFC3339_SIZE];
+
+    dc_clock_rfc3339(o->locked_until_s * 1000, false, until);
+    if (strcmp(p->reason, DC_EX_ON_SCHEDULE) == 0)
+        (void)snprintf(p->message + len, sizeof p->message - len,
+                       "; deleting %s waits for its lock, which ends at %s", o->locked, until);
+}
+
+static void describe(const struct dc_ex_scheduled *o, bool failed,
+                     struct dc_ex_schedule_plan *p)
+{
+    if (failed)
+        report(p, false, o->failure, "%s", o->failure_text);
+    else if (o->child == DC_EX_CHILD_REFUSED)
+        report(p, false, DC_EX_FOLDER_TAKEN,
+               "snapshot %s is skipped, and the next one is tried: %s", o->storing, o->message);
+    else if (o->child == DC_EX_CHILD_FAILS || o->child == DC_EX_CHILD_ORPHANED)
+        report(p, false, "Waiting", "snapshot %s is not stored yet: %s", o->storing,
+               o->message);
+    else if (o->missing[0] && !o->problem[0])
+        report(p, false, "Incomplete",
+               "the latest backup, %s, lacks PVC %s: see status.excludedVolumes of that "
+               "WorkloadSnapshot. Earlier backups with the PVC are kept",
+               o->last, o->missing);
+    else if (o->problem[0])
+        report(p, false, o->problem, "%s", o->problem_text);
+    else if (o->now_s > o->deadline_s)
+        describe_lateness(o, p);
+    else if (o->child == DC_EX_CHILD_WORKS)
+        report(p, o->has_backup, DC_EX_ON_SCHEDULE, "snapshot %s is being stored", o->storing);
+    else if (o->last[0])
+        report(p, o->has_backup, DC_EX_ON_SCHEDULE, "the latest snapshot in the bucket is %s",
+               o->last);
+    else
+        report(p, false, DC_EX_ON_SCHEDULE, "no snapshot is in the bucket yet");
+}
+
+/* Returns the time at which a child without progress may be abandoned. */
+static int64_t patience_end(const struct dc_ex_scheduled *o)
+{
+    return o->progress_s + (o->child == DC_EX_CHILD_FAILS ? FAILING_S : SILENT_S) + 1;
+}
+
+static bool is_hopeless(const struct dc_ex_scheduled *o)
+{
+    return o->child == DC_EX_CHILD_REFUSED || o->child == DC_EX_CHILD_ORPHANED ||
+           o->now_s >= patience_end(o);
+}
+
+static enum dc_ex_schedule_action follow_child(const struct dc_ex_scheduled *o)
+{
+    bool has_later = o->next[0] && strcmp(o->next, o->storing) != 0;
+
+    return o->child == DC_EX_CHILD_DONE || (has_later && is_hopeless(o)) ? DC_EX_SCHEDULE_END
+                                                                         : DC_EX_SCHEDULE_REST;
+}
+
+static enum dc_ex_schedule_action choose_action(const struct dc_ex_scheduled *o)
+{
+    if (o->is_dormant && !o->last[0] && !o->next[0])
+        return DC_EX_SCHEDULE_REST;
+    if (o->url == DC_EX_URL_UNKNOWN || (o->url == DC_EX_URL_STALE && o->next[0]))
+        return o->has_login ? DC_EX_SCHEDULE_RESERVE : DC_EX_SCHEDULE_LOGIN;
+    return o->next[0] && !o->awaits_sync ? DC_EX_SCHEDULE_STORE : DC_EX_SCHEDULE_REST;
+}
+
+void dc_ex_plan_schedule(const struct dc_ex_scheduled *o, struct dc_ex_schedule_plan *ret)
+{
+    const bool has_child = o->child != DC_EX_CHILD_NONE;
+    const enum dc_ex_schedule_action wanted = has_child ? follow_child(o) : choose_action(o);
+    const bool failed = wanted != DC_EX_SCHEDULE_REST && o->failure[0];
+
+    *ret = (struct dc_ex_schedule_plan){.wake_s = DC_EX_NEVER, .storing = ""};
+    /* Keep status.storing, because a newly created child may not be in the cache yet. */
+    if (has_child || strcmp(o->storing, o->next) == 0)
+        ret->storing = o->storing;
+    else if (wanted == DC_EX_SCHEDULE_STORE)
+        ret->storing = o->next;
+    describe(o, failed, ret);
+    if (o->now_s <= o->deadline_s)
+        ret->wake_s = o->deadline_s + 1;
+    if (o->locked && o->locked[0])
+        describe_lock(o, ret);
+    if (has_child && o->now_s < patience_end(o))
+        ret->wake_s = DC_MIN(ret->wake_s, patience_end(o));
+    if (failed && o->now_s < o->retry_s)
+        ret->wake_s = DC_MIN(ret->wake_s, o->retry_s);
+    else
+        ret->action = wanted;
+}
+
+/* --- Observing --- */
+
+/* Returns the scheduled WorkloadSnapshot, or NULL. `text` is the buffer for o->problem_text. */
+static const json_t *observe_schedule(struct dc_view *v, const json_t *export,
+                                      char text[DC_EX_SCHEDULE_TEXT], struct dc_ex_scheduled *o)
+{
+    const char *name = dc_ex_source_name(export);
+    const json_t *schedule =
+        dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(export), name);
+    const json_t *is =
+        dc_json_find(dc_json_at(schedule, "status.conditions"), "type", "Scheduled");
+
+    o->problem = "";
+    o->problem_text = text;
+    o->is_dormant =
+        dc_json_bool(schedule, "spec.suspend") && !dc_json_at(export, "spec.adoptFrom");
+    if (!dc_json_str(schedule, "spec.schedule")) {
+        o->problem = "SourceNotFound";
+        (void)snprintf(text, DC_EX_SCHEDULE_TEXT, "waiting for WorkloadSnapshot %.253s: %s",
+                       name,
+                       schedule ? "it has no spec.schedule; create it again with one"
+                                : "it does not exist; create it again, or delete this export");
+        return NULL;
+    }
+    if (dc_json_text_is(is, "status", "False")) {
+        o->problem = "SourceNotReady";
+        (void)snprintf(text, DC_EX_SCHEDULE_TEXT,
+                       "WorkloadSnapshot %.253s takes no complete snapshots (%.60s): %.500s",
+                       name, dc_json_text_or_empty(is, "reason"),
+                       dc_json_text_or_empty(is, "message"));
+    }
+    return schedule;
+}
+
+/*
+ * Returns the oldest ready snapshot that was requested and that `export` has yet to store, or
+ * else the latest ready one, or NULL. `export` may be NULL.
+ */
+static const json_t *find_next(struct dc_view *v, const json_t *schedule, const json_t *export)
+{
+    const json_t *members = schedule ? dc_scheduled_members(v, schedule) : NULL;
+    const json_t *next = NULL;
+
+    for (size_t i = json_array_size(members); i-- > 0;) {
+        const json_t *snapshot = json_array_get(members, i);
+
+        if (dc_json_text_is(snapshot, "status.phase", "Succeeded") &&
+            dc_json_bool(snapshot, "status.readyToUse") &&
+            (!next || dc_scheduled_is_awaited(export, snapshot)))
+            next = snapshot;
+    }
+    return next;
+}
+
+static enum dc_ex_child classify_child(const json_t *child, const json_t *ready,
+                                       bool source_gone)
+{
+    if (!child)
+        return DC_EX_CHILD_NONE;
+    if (dc_ex_has_stored(child))
+        return DC_EX_CHILD_DONE;
+    if (!dc_json_text_is(child, "status.phase", "Pending") ||
+        dc_json_text_is(ready, "reason", "Starting"))
+        return DC_EX_CHILD_WORKS;
+    if (dc_json_text_is(ready, "reason", DC_EX_FOLDER_TAKEN))
+        return DC_EX_CHILD_REFUSED;
+    if (source_gone)
+        return DC_EX_CHILD_ORPHANED;
+    return dc_json_text_is(ready, "reason", "Copying") ? DC_EX_CHILD_WORKS : DC_EX_CHILD_FAILS;
+}
+
+/*
+ * Tracks the child's highest progress, so that an upload that keeps restarting counts as stuck.
+ */
+static void note_child(struct state *s, const json_t *child, int64_t now_s)
+{
+    const int64_t progress =
+        dc_json_int(child, "status.push.storedBytes") +
+        strtol(dc_json_text_or_empty(child, "status.push.progress"), NULL, 10);
+    const bool is_new = strcmp(s->child, dc_uid(child)) != 0;
+
+    if (is_new) {
+        (void)snprintf(s->child, sizeof s->child, "%s", dc_uid(child));
+        dc_ex_forget_failure(&s->failure);
+        if (s->url == DC_EX_URL_FRESH)
+            s->url = DC_EX_URL_STALE;
+    }
+    if (is_new || progress > s->progress) {
+        s->progress = progress;
+        s->progress_s = now_s;
+    }
+}
+
+static void observe_child(struct dc_view *v, const json_t *export, const json_t *child,
+                          struct dc_ex_scheduled *o)
+{
+    const json_t *ready = dc_json_find(dc_json_at(child, "status.conditions"), "type", "Ready");
+
+    o->storing =
+        child ? dc_ex_source_name(child) : dc_json_text_or_empty(export, "status.storing.name");
+    o->child = classify_child(
+        child, ready,
+        child && !dc_view_get(v, DC_KUBE_WORKLOADSNAPSHOT, dc_namespace(child), o->storing));
+    o->message = dc_json_text_or_empty(ready, "message");
+    /*
+     * The prefix contains this export's own backup, which an earlier bucket listing had missed.
+     */
+    if (o->child == DC_EX_CHILD_REFUSED &&
+        dc_json_find(dc_json_at(export, "status.snapshots"), "name", o->storing))
+        o->child = DC_EX_CHILD_DONE;
+}
+
+static void observe_list(const json_t *export, const json_t *list, const json_t *newest,
+                         const struct state *s, struct dc_ex_scheduled *o)
+{
+    const json_t *last = json_array_get(list, json_array_size(list) - 1);
+    const char *missing =
+        json_string_value(json_array_get(dc_json_at(last, "missingVolumes"), 0));
+
+    o->next =
+        dc_ex_is_later(list, newest) ? dc_json_text_or_empty(newest, "metadata.name") : "";
+    o->last = dc_json_text_or_empty(last, "name");
+    o->missing = missing ? missing : "";
+    o->locked = s->sync.locked;
+    o->locked_until_s = s->sync.locked_until_s;
+    o->has_backup = last && dc_ex_last_backup(export, list) > 0;
+}
+
+__attribute__((format(printf, 4, 5))) static void set_problem(struct dc_ex_scheduled *o,
+                                                              char text[DC_EX_SCHEDULE_TEXT],
+                                                              const char *reason,
+                                                              const char *fmt, ...)
+{
+    va_list args;
+
+    o->problem = reason;
+    va_start(args, fmt);
+    (void)vsnprintf(text, DC_EX_SCHEDULE_TEXT, fmt, args);
+    va_end(args);
+}
+
+/* Without these fields, reading the bucket only refreshes the status. */
+static bool needs_sync(const json_t *export)
+{
+    return dc_ex_has_retention(export) || dc_json_at(export, "spec.holds") ||
+           dc_json_at(export, "spec.adoptFrom");
+}
+
+/*
+ * Call after observe_schedule(). The first three problems here take precedence over the
+ * schedule's.
+ */
+static void observe_bucket(struct dc_view *v, const json_t *export, const json_t *status,
+                           const struct state *s, char text[DC_EX_SCHEDULE_TEXT],
+                           struct dc_ex_scheduled *o)
+{
+    const json_t *last = dc_json_find(json_object_get(status, "snapshots"), "name", o->last);
+    const char *living = dc_ex_find_living_owner(v, export), *lost = "";
+
+    (void)dc_ex_count_harmed(export, status, DC_EX_HARM_LOSS, &lost);
+    if (s->renewal.problem[0])
+        set_problem(o, text, "LockNotExtended", "%s", s->renewal.problem);
+    else if (living)
+        set_problem(o, text, "OwnerExists",
+                    "spec.adoptFrom lists the VolumeExport %.64s, which still exists in this "
+                    "cluster; delete that one, or remove it from the list",
+                    living);
+    else if (s->sync.failure.reason[0] && needs_sync(export))
+        set_problem(o, text, s->sync.failure.reason, "%s", s->sync.failure.text);
+    else if (o->problem[0])
+        return;
+    else if (s->role.reason[0] && !o->last[0] && !o->storing[0])
+        set_problem(o, text, s->role.reason, "%s", s->role.text);
+    else if (strcmp(lost, o->last) > 0)
+        set_problem(o, text, "BackupLost", "the latest backup, %s, is gone from the bucket",
+                    lost);
+    else if (dc_json_str(last, "damage"))
+        set_problem(o, text, "Damaged",
+                    "the latest backup is damaged; the next one is a full backup");
+}
+
+/*
+ * Returns true, and pauses new backups, while PVCs wait to be restored from this schedule. They
+ * must all get the same backup, and it must not be deleted meanwhile.
+ */
+static bool observe_recovery(struct dc_view *v, const json_t *export,
+                             char text[DC_EX_SCHEDULE_TEXT], struct dc_ex_scheduled *o)
+{
+    const json_t *claim = json_array_get(
+        dc_backup_waiting_claims(v, dc_namespace(export), dc_ex_source_name(export)), 0);
+
+    if (claim && o->next[0] && !o->storing[0]) {
+        set_problem(
+            o, text, "Recovering",
+            "nothing is stored or deleted while PVC %s waits for a backup of this schedule",
+            dc_name(claim));
+        o->next = "";
+    }
+    return claim != NULL;
+}
+
+/* --- The status --- */
+
+/* Builds status.storing, or returns NULL if `name` is empty. */
+static json_t *make_storing(const json_t *export, const json_t *newest, const char *name)
+{
+    if (!name[0])
+        return NULL;
+    if (dc_json_text_is(export, "status.storing.name", name))
+        return json_incref(dc_json_at(export, "status.storing"));
+    const json_t *snapshot = dc_json_text_is(newest, "metadata.name", name) ? newest : NULL;
+    json_t *uid = dc_json_at(snapshot, "status.schedule.uid");
+    return json_pack(
+        "{ss so*}", "name", name, "schedule",
+        uid ? json_pack("{sO sI}", "uid", uid, "number",
+                        (json_int_t)dc_json_int(snapshot, "status.schedule.number"))
+            : NULL);
+}
+
+/*
+ * Returns the time zone, or NULL for UTC. It is kept in the status because backups outlive
+ * their schedule.
+ */
+static const char *find_zone(const json_t *export, const json_t *schedule)
+{
+    return schedule ? dc_json_str(schedule, "spec.timeZone")
+                    : dc_json_str(export, "status.timeZone");
+}
+
+/*
+ * Builds the basic status from the last bucket listing and any backup that the child has stored
+ * since.
+ */
+static json_t *begin_status(const json_t *export, const json_t *schedule, const json_t *child,
+                            const struct state *s)
+{
+    dc_autojson json_t *list = dc_ex_view_list(export, &s->sync);
+
+    if (!dc_ex_list_stored(export, child, list))
+        return NULL;
+    json_t *status =
+        json_pack("{ss sO so* so ss* ss*}", "phase", "Scheduled", "snapshots", list,
+                  "lastBackupTime", dc_ex_time_make(dc_ex_last_backup(export, list)),
+                  "backupDeadline", dc_ex_time_make(dc_ex_deadline(export, list, schedule)),
+                  "timeZone", find_zone(export, schedule), "replacedOwner",
+                  s->replaced[0] ? s->replaced : dc_json_str(export, "status.replacedOwner"));
+    dc_ex_view_add(export, &s->sync, status);
+    return status;
+}
+
+static void report_plan(const struct dc_view *v, const json_t *export, const json_t *newest,
+                        bool gives_up, const struct dc_ex_schedule_plan *plan,
+                        struct dc_outcome *out)
+{
+    const bool usual = strcmp(plan->reason, DC_EX_ON_SCHEDULE) == 0;
+
+    out->incomplete |=
+        json_object_update_new(out->status,
+                               json_pack("{so* sO*}", "storing",
+                                         make_storing(export, newest, plan->storing), "givenUp",
+                                         dc_json_at(export, gives_up ? "status.storing.schedule"
+                                                                     : "status.givenUp"))) != 0;
+    dc_ex_set_ready(out, v, export, plan->is_good, usual ? DC_KUBE_NORMAL : DC_KUBE_WARNING,
+                    plan->reason, plan->message);
+}
+
+/*
+ * Returns true until status.backupDeadline has been stored. An outdated CRD prunes it along
+ * with other fields that scheduled backups need, so nothing may be done before then.
+ */
+static bool waits_for_crd(const struct dc_view *v, const json_t *export,
+                          struct dc_ex_schedule_plan *plan, struct dc_outcome *out)
+{
+    if (dc_json_str(export, "status.backupDeadline"))
+        return false;
+    if (dc_is_overdue(out, v, "its status", CRD_MS) && !v->trouble) {
+        report(
+            plan, false, "Unsupported",
+            "the CRD of VolumeExports is older than the controller, and nothing is stored: an "
+            "administrator has to apply deploy/crds");
+        dc_wake_in(out, CRD_RETRY_MS);
+    }
+    return true;
+}
+
+/* --- Ownership of the URL --- */
+
+static const char *name_mark(const json_t *export, char ret[TEXT_SIZE])
+{
+    (void)snprintf(ret, TEXT_SIZE, DC_BACKUP_OWNER "-%.200s", dc_ex_source_name(export));
+    return ret;
+}
+
+static void reserve_url(struct dc_view *v, const json_t *export, struct state *s,
+                        struct dc_outcome *out)
+{
+    Decant__V1alpha1__ReserveFolderRequest request =
+        DECANT__V1ALPHA1__RESERVE_FOLDER_REQUEST__INIT;
+    char mark[TEXT_SIZE];
+
+    request.replaces = s->rival;
+    dc_ex_reserve(v, export, &s->bucket, export, name_mark(export, mark), &request, &s->failure,
+                  out);
+}
+
+static void refuse_url(const struct dc_view *v, const json_t *export, struct state *s,
+                       const char *owner_name)
+{
+    char mark[TEXT_SIZE], text[TEXT_SIZE];
+
+    (void)snprintf(
+        text, sizeof text,
+        "another %.150s stores snapshots with the same names at this url. Create a "
+        "VolumeExport with another url; or stop the other one, and delete the object "
+        "%.220s there",
+        owner_name[0] ? owner_name : "writer", name_mark(export, mark));
+    s->url = DC_EX_URL_UNKNOWN;
+    dc_ex_note_failure(&s->failure, v, DC_EX_FOLDER_TAKEN, text);
+}
+
+static void note_reservation(struct dc_view *v, const json_t *export, struct state *s)
+{
+    bool unknown = false; /* With only old agents, continue without a marker. */
+    const Decant__V1alpha1__ReserveFolderResponse *is = (const void *)dc_ex_note_call(
+        v, &s->bucket, dc_ex_locked_until(export) > 0 ? NULL : &unknown, &s->failure);
+    const bool is_own = is && strcmp(is->owner, dc_uid(export)) == 0;
+    const bool was_replacing = s->rival[0] != '\0';
+
+    if (is_own || unknown) {
+        s->url = DC_EX_URL_FRESH;
+        dc_ex_forget_failure(&s->failure);
+    }
+    if (!is)
+        return;
+    if (is_own && was_replacing)
+        memcpy(s->replaced, s->rival, sizeof s->replaced);
+    s->rival[0] = '\0';
+    if (is_own)
+        return;
+    const json_t *rival = dc_view_by_uid(v, DC_KUBE_VOLUMEEXPORT, is->owner);
+    if (!is->owner[0] || was_replacing || (rival && !dc_json_is_deleting(rival)) ||
+        dc_json_text_is(export, "status.replacedOwner", is->owner))
+        refuse_url(v, export, s, is->owner_name);
+    else
+        (void)snprintf(s->rival, sizeof s->rival, "%s", is->owner);
+}
+
+/* --- The RoleBinding --- */
+
+/*
+ * Builds an object for a dry run. Both kinds are tested, because an optional role may grant
+ * just one of them cluster-wide.
+ */
+static json_t *make_trial(const struct dc_view *v, const json_t *export, enum dc_kube_kind kind)
+{
+    char name[DC_SCHEDULED_NAME_SIZE], id[DC_EX_ID_SIZE];
+
+    (void)dc_scheduled_name(dc_ex_source_name(export), dc_ex_now(v), name);
+    if (kind == DC_KUBE_VOLUMEEXPORT)
+        return dc_ex_scheduled_make(export, name);
+    return json_pack("{ss ss so s{s{ss ss}}}", "apiVersion",
+                     dc_kube_resource(kind)->api_version, "kind", "Clone", "metadata",
+                     dc_ex_owned_metadata(export, dc_ex_id(export, id), NULL), "spec", "source",
+                     "kind", "VolumeSnapshot", "name", name);
+}
+
+static void check_role(const struct dc_view *v, const json_t *export, const struct state *s,
+                       struct dc_outcome *out)
+{
+    const struct dc_kube_request request = {
+        .verb = DC_KUBE_CREATE,
+        .ref = {s->role_check == CHECKS_CHILD ? DC_KUBE_VOLUMEEXPORT : DC_KUBE_CLONE,
+                dc_namespace(export), NULL, NULL},
+        .dry_run = true};
+
+    if (s->role_check == ROLE_CHECKED || out->n_requests > 0 || out->job)
+        return;
+    if (dc_ex_now(v) < s->role.retry_s) {
+        dc_ex_wake_at(out, v, s->role.retry_s);
+        return;
+    }
+    out->step = DC_EX_STEP_CHECK_ROLE;
+    out->tolerant = true;
+    dc_add_request(out, &request, make_trial(v, export, request.ref.kind));
+}
+
+/*
+ * Only a missing permission is reported. Other rejections may be specific to the dry-run
+ * object.
+ */
+static void note_role(struct dc_view *v, struct state *s)
+{
+    if (v->answers->answer == DC_KUBE_DENIED && dc_kube_status_wants_role(v->answers->body)) {
+        dc_ex_note_refusal(&s->role, v, "the temporary objects of a backup");
+    } else if (v->answers->answer != DC_KUBE_UNKNOWN) {
+        dc_ex_forget_failure(&s->role);
+        s->role_check++;
+    }
+}
+
+/* --- The reconciler --- */
+
+static void note_answer(struct dc_view *v, const json_t *export, struct state *s,
+                        struct dc_outcome *out)
+{
+    if (dc_ex_sync_note_answer(v, export, &s->sync, &s->bucket, out) ||
+        dc_ex_drill_note_answer(v, export, &s->drill, &s->bucket) ||
+        dc_ex_renewal_note_answer(v, export, &s->renewal, &s->bucket))
+        return;
+    if (v->step == DC_EX_STEP_LOGIN)
+        dc_ex_note_login(v, export, &s->bucket, &s->failure);
+    else if (v->step == DC_EX_STEP_RESERVE)
+        note_reservation(v, export, s);
+    else if (v->step == DC_EX_STEP_CHECK_ROLE)
+        note_role(v, s);
+    else if (v->answers->answer == DC_KUBE_EXISTS)
+        dc_ex_note_failure(&s->failure, v, "AlreadyExists", v->answers->err.msg);
+    else
+        dc_ex_note_refusal(&s->failure, v, "VolumeExports");
+}
+
+static void act(struct dc_view *v, const json_t *export, const json_t *child, struct state *s,
+                const struct dc_ex_schedule_plan *plan, struct dc_outcome *out)
+{
+    switch (plan->action) {
+    case DC_EX_SCHEDULE_LOGIN:
+        dc_ex_read_login(v, export, &s->bucket, &s->failure, out);
+        break;
+    case DC_EX_SCHEDULE_RESERVE:
+        reserve_url(v, export, s, out);
+        break;
+    case DC_EX_SCHEDULE_STORE:
+        /*
+         * Wait for status.storing to be stored. The incremental base is chosen from the stored
+         * status, which then reflects the latest bucket listing.
+         */
+        if (!dc_json_text_is(export, "status.storing.name", plan->storing))
+            break;
+        out->step = DC_EX_STEP_CHILD;
+        dc_create(out, DC_KUBE_VOLUMEEXPORT, dc_ex_scheduled_make(export, plan->storing));
+        break;
+    case DC_EX_SCHEDULE_END:
+        dc_delete(out, DC_KUBE_VOLUMEEXPORT, child);
+        break;
+    case DC_EX_SCHEDULE_REST:
+        dc_ex_wake_at(out, v, plan->wake_s);
+        break;
+    }
+}
+
+static void follow_schedule(struct dc_view *v, const json_t *export, struct state *s,
+                            struct dc_outcome *out)
+{
+    const json_t *child = dc_ex_find_child(v, export);
+    char problem[DC_EX_SCHEDULE_TEXT] = "", mark[TEXT_SIZE];
+    struct dc_ex_schedule_plan plan;
+
+    if (child)
+        note_child(s, child, dc_ex_now(v));
+    struct dc_ex_scheduled o = {.now_s = dc_ex_now(v),
+                                .progress_s = s->progress_s,
+                                .has_login = s->bucket.has_login,
+                                .url = s->url,
+                                .failure = s->failure.reason,
+                                .failure_text = s->failure.text,
+                                .retry_s = s->failure.retry_s};
+    const json_t *schedule = observe_schedule(v, export, problem, &o);
+    const json_t *newest = find_next(v, schedule, child ? NULL : export);
+
+    dc_set_status(out, begin_status(export, schedule, child, s));
+    json_t *list = json_object_get(out->status, "snapshots");
+    DC_AUTO(dc_ex_drill_done)
+    struct dc_ex_drill drill = {.view = v,
+                                .export = export,
+                                .memory = &s->drill,
+                                .bucket = &s->bucket,
+                                .mark = name_mark(export, mark),
+                                .list = list,
+                                .child = child};
+
+    dc_ex_drill_advance(&drill, out);
+    out->incomplete |= !list || !dc_ex_renewal_advance(v, export, &s->renewal, list);
+    observe_child(v, export, child, &o);
+    observe_list(export, list, newest, s, &o);
+    observe_bucket(v, export, out->status, s, problem, &o);
+    const bool recovers = observe_recovery(v, export, problem, &o);
+    const struct dc_ex_syncing sync = {
+        .view = v,
+        .export = export,
+        .memory = &s->sync,
+        .bucket = &s->bucket,
+        .mark = mark,
+        .zone = dc_json_text_or_empty(out->status, "timeZone"),
+        .drill = drill.status,
+        .writing = dc_json_find(list, "name", o.storing) ? "" : o.storing,
+        .is_refused = o.child == DC_EX_CHILD_REFUSED,
+        .owns_url = s->url != DC_EX_URL_UNKNOWN,
+        .may_delete = s->url != DC_EX_URL_UNKNOWN && !o.storing[0] && !recovers};
+    o.awaits_sync =
+        !s->sync.failure.reason[0] &&
+        (dc_ex_sync_is_due(&sync) || (o.storing[0] && strcmp(o.storing, o.next) != 0));
+    o.deadline_s = dc_time_s(out->status, "backupDeadline");
+    dc_ex_plan_schedule(&o, &plan);
+
+    const bool waits = waits_for_crd(v, export, &plan, out);
+    report_plan(v, export, newest,
+                plan.action == DC_EX_SCHEDULE_END && o.child != DC_EX_CHILD_DONE, &plan, out);
+    out->is_failing = dc_json_has_condition(schedule, "Stalled");
+    dc_ex_drill_report(&drill, out);
+    dc_ex_view_report(v, export, &s->sync, out);
+    dc_ex_report_application(export, child, out);
+    if (o.child == DC_EX_CHILD_DONE || dc_ex_view_is_stored(export, out->status))
+        dc_ex_sync_drop_answer(&s->sync);
+    if (waits)
+        return;
+    act(v, export, child, s, &plan, out);
+    /*
+     * Check permissions before reading the bucket, because clients treat the Intact condition
+     * as the end of the setup.
+     */
+    if (!o.last[0] && !o.next[0] && !child && !o.is_dormant)
+        check_role(v, export, s, out);
+    dc_ex_sync_act(&sync, out);
+    dc_ex_renewal_act(v, export, &s->renewal, &s->bucket, out);
+    dc_ex_drill_act(&drill, out);
+}
+
+static void reconcile_schedule(struct dc_view *v, const json_t *export, void *state,
+                               struct dc_outcome *out)
+{
+    struct state *s = state;
+
+    if (!dc_ex_follows_schedule(v, export))
+        return;
+    if (v->step != DC_EX_STEP_NONE)
+        note_answer(v, export, s, out);
+    dc_ex_age_login(v, &s->bucket);
+    follow_schedule(v, export, s, out);
+}
+
+/*
+ * The reconciler in push.c also selects the export until its source is known to be a schedule.
+ */
+static bool may_follow_schedule(const struct dc_runtime_config *config, const json_t *export)
+{
+    (void)config;
+    return dc_ex_stores_workload(export) && !dc_json_str(export, "status.sourceUID") &&
+           !dc_json_is_deleting(export);
+}
+
+static void clear_state(void *context, void *state)
+{
+    (void)context;
+    dc_credentials_done(&((struct state *)state)->bucket.login);
+    dc_ex_sync_done(&((struct state *)state)->sync);
+    dc_ex_drill_memory_done(&((struct state *)state)->drill);
+}
+
+const struct dc_reconciler dc_ex_schedule_reconciler = {
+    .kind = DC_KUBE_VOLUMEEXPORT,
+    .selects = may_follow_schedule,
+    .log_key = "export",
+    .state_size = sizeof(struct state),
+    .clear = clear_state,
+    .reconcile = reconcile_schedule,
+};

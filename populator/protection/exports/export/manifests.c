@@ -1,0 +1,632 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/export/manifests.c - builds the manifests that recreate PVCs and workloads in another
+ * cluster.
+ *
+ * VM fields follow kubevirt.io/api v1.6, core/v1/types.go. Decant's fields are defined in
+ * deploy/crds/volumeexports.yaml and imports.yaml.
+ */
+#include "exports/export/manifests.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text/buf.h"
+#include "base/volume/claim_size.h"
+#include "chain/lineage.h"
+#include "chain/manifests_header.h"
+#include "exports/bucket_layout.h"
+#include "exports/export/manifest_header.h"
+#include "kube/object.h"
+#include "kube/yaml_write.h"
+#include "recovery/volumes.h"
+#include "runtime/gitops_markers.h"
+#include "runtime/names.h"
+
+/* Enough for one name of maximum length, or dozens of typical ones. */
+#define MISSING_SIZE 1024
+
+/* --- Which PVCs a workload uses --- */
+
+static bool names_claim(const json_t *volumes, const char *claim)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (volumes, i, volume)
+        if (dc_json_text_is(volume, "persistentVolumeClaim.claimName", claim) ||
+            dc_json_text_is(volume, "ephemeral.persistentVolumeClaim.claimName", claim))
+            return true;
+    return false;
+}
+
+static int64_t count_replicas(const json_t *workload)
+{
+    return dc_json_at(workload, "spec.replicas") ? dc_json_int(workload, "spec.replicas") : 1;
+}
+
+/*
+ * Returns the ordinal in a StatefulSet's PVC name, "TEMPLATE-SET-ORDINAL", or -1 for any other
+ * PVC.
+ */
+static int64_t find_ordinal(const json_t *set, const char *claim)
+{
+    const char *name = dc_json_text_or_empty(set, "metadata.name"), *dash = strrchr(claim, '-');
+    const json_t *template;
+    uint64_t ordinal;
+    char wanted[768];
+    size_t i;
+
+    if (!dash || !dc_parse_u64(dash + 1, &ordinal) || ordinal > INT32_MAX)
+        return -1;
+    json_array_foreach (dc_json_at(set, "spec.volumeClaimTemplates"), i, template) {
+        (void)snprintf(wanted, sizeof wanted, "%s-%s-%" PRIu64,
+                       dc_json_text_or_empty(template, "metadata.name"), name, ordinal);
+        if (strcmp(wanted, claim) == 0)
+            return (int64_t)ordinal;
+    }
+    return -1;
+}
+
+/* Returns false for PVCs left over from scaling down, which have no pod. */
+static bool is_of_replica(const json_t *set, const char *claim)
+{
+    const int64_t first = dc_json_int(set, "spec.ordinals.start"),
+                  ordinal = find_ordinal(set, claim);
+
+    return ordinal >= first && ordinal < first + count_replicas(set);
+}
+
+/* A new VM with the run strategy Manual or Halted does not start by itself. */
+static bool starts_by_itself(const json_t *machine)
+{
+    const char *strategy = dc_json_text_or_empty(machine, "spec.runStrategy");
+
+    return dc_json_bool(machine, "spec.running") || strcmp(strategy, "Always") == 0 ||
+           strcmp(strategy, "RerunOnFailure") == 0 || strcmp(strategy, "Once") == 0;
+}
+
+/*
+ * KubeVirt finds a VM's state PVC by label, and mounts it if the TPM or the UEFI variables are
+ * persistent.
+ */
+static bool is_state_of(const json_t *machine, const json_t *claim)
+{
+    const json_t *domain = dc_json_at(machine, "spec.template.spec.domain");
+    const char *of = dc_json_label(claim, "persistent-state-for");
+
+    /* A preference can enable either. */
+    return of && dc_json_text_is(machine, "metadata.name", of) &&
+           (dc_json_bool(domain, "devices.tpm.persistent") ||
+            dc_json_bool(domain, "firmware.bootloader.efi.persistent") ||
+            dc_json_at(machine, "spec.preference"));
+}
+
+/*
+ * Returns true if applying the workload's manifest starts a pod that uses the PVC. `workload`
+ * may be NULL.
+ */
+static bool gets_pod(const json_t *workload, const json_t *claim)
+{
+    const char *kind = dc_json_text_or_empty(workload, "kind");
+    const char *name = dc_json_text_or_empty(claim, "metadata.name");
+    bool in_template = names_claim(dc_json_at(workload, "spec.template.spec.volumes"), name);
+
+    if (strcmp(kind, "Pod") == 0)
+        return names_claim(dc_json_at(workload, "spec.volumes"), name);
+    if (strcmp(kind, "VirtualMachine") == 0)
+        return starts_by_itself(workload) && (in_template || is_state_of(workload, claim));
+    return count_replicas(workload) > 0 && !dc_json_bool(workload, "spec.paused") &&
+           (in_template || is_of_replica(workload, name));
+}
+
+/*
+ * If a pod will use the PVC, the scheduler places it. Other PVCs are populated immediately,
+ * with those of one replica on the same node.
+ */
+static bool note_placement(json_t *claim, const json_t *workload)
+{
+    json_t *notes = dc_json_at(claim, "metadata.annotations");
+    const char *name = dc_json_str(workload, "metadata.name");
+    int64_t replica =
+        dc_json_text_is(workload, "kind", "StatefulSet")
+            ? find_ordinal(workload, dc_json_text_or_empty(claim, "metadata.name"))
+            : 0;
+
+    if (gets_pod(workload, claim))
+        return json_object_del(notes, DC_NOTE_IMMEDIATE) == 0;
+    return !name || replica < 0 ||
+           dc_json_put(notes, DC_NOTE_PLACEMENT, json_sprintf("%s/%" PRId64, name, replica));
+}
+
+/* --- PVCs --- */
+
+/* storageClassName is omitted, so that the target cluster's default applies. */
+json_t *dc_ex_claim_define(const char *name, const json_t *claim)
+{
+    return json_pack("{ss ss s{ss s{ss}} s{sO* sO* s{s{sO}} s{ss ss ss}}}", "apiVersion", "v1",
+                     "kind", "PersistentVolumeClaim", "metadata", "name", name, "annotations",
+                     DC_NOTE_IMMEDIATE, "true", "spec", "accessModes",
+                     dc_json_at(claim, "spec.accessModes"), "volumeMode",
+                     dc_json_at(claim, "spec.volumeMode"), "resources", "requests", "storage",
+                     dc_json_at(claim, "spec.resources.requests.storage"), "dataSourceRef",
+                     "apiGroup", DC_KUBE_GROUP, "kind", "Import", "name", name);
+}
+
+bool dc_ex_copy_marks(json_t *metadata, const char *member, json_t *from)
+{
+    static const char *const dropped[] = {
+        DC_PREFIX, (DC_PROTECTION_GROUP "/"), DC_NOTE_CDI_POPULATED_FOR,
+        "cdi.kubevirt.io/dataImportCron", "restore.kubevirt.io/"};
+    const char *key;
+    json_t *value;
+
+    if (!json_object_get(metadata, member) && !dc_json_put(metadata, member, json_object()))
+        return false;
+    json_t *to = json_object_get(metadata, member);
+    json_object_foreach (from, key, value) {
+        bool is_kept = !dc_is_prune_mark(key);
+
+        for (size_t i = 0; i < DC_LEN(dropped); i++)
+            is_kept = is_kept && strncmp(key, dropped[i], strlen(dropped[i])) != 0;
+        if (is_kept && json_object_set(to, key, value) != 0)
+            return false;
+    }
+    return json_object_size(to) > 0 || json_object_del(metadata, member) == 0;
+}
+
+/*
+ * Annotates a PVC with the volumes that the snapshot excludes. A long list is truncated,
+ * because every PVC carries it.
+ */
+static bool note_missing(json_t *notes, const json_t *snapshot)
+{
+    const json_t *excluded = dc_json_at(snapshot, "status.excludedVolumes"), *volume;
+    char text[MISSING_SIZE] = "";
+    size_t i, len = 0;
+
+    json_array_foreach (excluded, i, volume) {
+        const char *name = dc_json_text_or_empty(volume, "name");
+
+        if (len + strlen(name) + sizeof ",  and 1024 more" > sizeof text) {
+            (void)snprintf(text + len, sizeof text - len, " and %zu more",
+                           json_array_size(excluded) - i);
+            break;
+        }
+        len += (size_t)snprintf(text + len, sizeof text - len, "%s%s", i > 0 ? ", " : "", name);
+    }
+    return !text[0] || dc_json_put(notes, DC_NOTE_NOT_EXPORTED, json_string(text));
+}
+
+/*
+ * Raises the size to restoreSize. The driver may have provisioned more than requested, and the
+ * files may need that space.
+ */
+static bool fit_snapshot(json_t *claim, const json_t *volume)
+{
+    json_t *requests = dc_json_at(claim, "spec.resources.requests");
+
+    return dc_json_quantity(volume, "restoreSize") <= dc_json_quantity(requests, "storage") ||
+           json_object_set(requests, "storage", json_object_get(volume, "restoreSize")) == 0;
+}
+
+/*
+ * Stores `original` in the DC_NOTE_ORIGINAL annotation, replacing a stale one from an earlier
+ * recovery. Takes ownership of `original`.
+ */
+static bool note_original(json_t *object, json_t *original)
+{
+    dc_autojson json_t *owned = original;
+    dc_autofree char *text = dc_json_text(owned);
+
+    (void)json_object_del(dc_json_at(object, "metadata.annotations"), DC_NOTE_ORIGINAL);
+    return text &&
+           (json_object_size(owned) == 0 ||
+            dc_json_put(dc_json_object_at(json_object_get(object, "metadata"), "annotations"),
+                        DC_NOTE_ORIGINAL, json_string(text)));
+}
+
+/* Returns the snapshot's indications as a comma-separated string, or NULL if there are none. */
+static json_t *list_indications(const json_t *snapshot)
+{
+    static const char *const unfrozen[] = {"Online", "NoGuestAgent", "HooksNotAllowed",
+                                           "QuiesceTimeout", "PreHookFailed"};
+    const json_t *all = dc_json_at(snapshot, "status.sourceIndications"), *item;
+    dc_autobuf struct dc_buf text = DC_BUF(DC_KIB);
+    bool is_in_use = false;
+    size_t i;
+
+    for (i = 0; i < DC_LEN(unfrozen); i++)
+        is_in_use |= dc_json_find(all, "indication", unfrozen[i]) != NULL;
+    if (is_in_use && json_array_size(dc_json_at(snapshot, "status.volumes")) > 1 &&
+        !dc_json_bool(snapshot, "status.volumeGroupSnapshot.used"))
+        (void)dc_buf_adds(&text, "," DC_INDICATION_SEPARATE);
+    json_array_foreach (all, i, item)
+        (void)dc_buf_addf(&text, ",%s", dc_json_text_or_empty(item, "indication"));
+    return text.len > 0 ? json_string(text.data + 1) : NULL;
+}
+
+static json_t *describe_original(const json_t *snapshot, const json_t *claim)
+{
+    return json_pack(
+        "{sO* sO* sO* ss* so*}", "storageClassName", dc_json_at(claim, "spec.storageClassName"),
+        "storage", dc_json_at(claim, "spec.resources.requests.storage"), "dataSourceRef",
+        dc_json_at(claim, "spec.dataSourceRef"), "lineage",
+        dc_json_annotation(claim, DC_NOTE_LINEAGE), "indications", list_indications(snapshot));
+}
+
+/*
+ * Annotates the PVC with the backup that it descends from, in case the manifests are applied
+ * directly. A scheduled backup has its snapshot's name.
+ */
+static bool note_lineage(json_t *claim, const json_t *snapshot)
+{
+    return !dc_json_at(snapshot, "status.schedule") ||
+           dc_json_put(dc_json_at(claim, "metadata.annotations"), DC_NOTE_LINEAGE,
+                       dc_recovery_lineage(claim, dc_name(snapshot), dc_name(snapshot)));
+}
+
+/* Builds the PVC manifest for an entry of the WorkloadSnapshot's status.volumes. */
+static json_t *define_volume(const json_t *snapshot, const json_t *volume,
+                             const json_t *workload)
+{
+    const json_t *recorded = json_object_get(volume, "claim");
+    dc_autojson json_t *claim =
+        dc_ex_claim_define(dc_json_text_or_empty(volume, "claimName"), recorded);
+    json_t *metadata = json_object_get(claim, "metadata");
+    json_t *notes = json_object_get(metadata, "annotations");
+
+    if (!claim ||
+        !dc_ex_copy_marks(metadata, "labels", dc_json_at(recorded, "metadata.labels")))
+        return NULL;
+    return note_placement(claim, workload) && note_missing(notes, snapshot) &&
+                   fit_snapshot(claim, volume) &&
+                   note_original(claim, describe_original(snapshot, recorded)) &&
+                   note_lineage(claim, snapshot) &&
+                   dc_ex_copy_marks(metadata, "annotations",
+                                    dc_json_at(recorded, "metadata.annotations"))
+               ? dc_steal(claim)
+               : NULL;
+}
+
+/* --- Workloads --- */
+
+static bool has_claim(const json_t *snapshot, const char *name)
+{
+    return dc_json_find(dc_json_at(snapshot, "status.volumes"), "claimName", name) != NULL;
+}
+
+/* Replaces the volume source `member` with a reference to an exported PVC. */
+static bool use_claim(json_t *volume, const char *member, const char *claim)
+{
+    json_t *made = json_pack("{ss sO*}", "claimName", claim, "hotpluggable",
+                             json_object_get(json_object_get(volume, member), "hotpluggable"));
+
+    (void)json_object_del(volume, member);
+    return dc_json_put(volume, "persistentVolumeClaim", made);
+}
+
+static bool clean_set(json_t *set)
+{
+    json_t *classes = json_object();
+    json_t *template;
+    size_t i;
+
+    json_array_foreach (dc_json_at(set, "spec.volumeClaimTemplates"), i, template) {
+        (void)json_object_set(classes, dc_name(template),
+                              dc_json_at(template, "spec.storageClassName"));
+        (void)json_object_del(json_object_get(template, "spec"), "storageClassName");
+        (void)json_object_del(template, "status"); /* May be absent. */
+    }
+    return note_original(set, classes);
+}
+
+/*
+ * Makes a pod's manifest portable. Ephemeral volumes become PVC references, because their
+ * restored PVCs exist before the pod does.
+ */
+static bool clean_pod(json_t *pod, const json_t *snapshot)
+{
+    json_t *spec = json_object_get(pod, "spec"), *volume;
+    size_t i;
+
+    /*
+     * The scheduler sets nodeName, a new pod may not have ephemeralContainers, and admission
+     * rejects a priority that differs from its own result.
+     */
+    (void)json_object_del(spec, "nodeName"); /* May be absent. */
+    (void)json_object_del(spec, "ephemeralContainers");
+    (void)json_object_del(spec, "priority");
+    /* With this label, a ReplicaSet would adopt the pod and delete it as surplus. */
+    (void)json_object_del(dc_json_at(pod, "metadata.labels"), "pod-template-hash");
+    json_array_foreach (json_object_get(spec, "volumes"), i, volume) {
+        dc_autojson json_t *claim =
+            json_sprintf("%s-%s", dc_json_text_or_empty(pod, "metadata.name"),
+                         dc_json_text_or_empty(volume, "name"));
+        const char *name = json_string_value(claim);
+
+        if (!name || (json_object_get(volume, "ephemeral") && has_claim(snapshot, name) &&
+                      !use_claim(volume, "ephemeral", name)))
+            return false;
+    }
+    return true;
+}
+
+/*
+ * Replaces a VM's DataVolumes with PVC references. They would populate the PVCs again, from
+ * sources in the original cluster.
+ */
+static bool clean_machine(json_t *machine, const json_t *snapshot)
+{
+    json_t *spec = json_object_get(machine, "spec"), *volume;
+    json_t *templates = json_object_get(spec, "dataVolumeTemplates");
+    size_t i;
+
+    json_array_foreach (dc_json_at(spec, "template.spec.volumes"), i, volume) {
+        const char *name = dc_json_str(volume, "dataVolume.name");
+
+        if (name && has_claim(snapshot, name) && !use_claim(volume, "dataVolume", name))
+            return false;
+    }
+    for (i = json_array_size(templates); i > 0; i--)
+        if (has_claim(snapshot,
+                      dc_json_text_or_empty(json_array_get(templates, i - 1), "metadata.name")))
+            (void)json_array_remove(templates, i - 1);
+    if (templates && json_array_size(templates) == 0)
+        (void)json_object_del(spec, "dataVolumeTemplates");
+    /* These names refer to ControllerRevisions that exist only in this cluster. */
+    (void)json_object_del(json_object_get(spec, "instancetype"), "revisionName");
+    (void)json_object_del(json_object_get(spec, "preference"), "revisionName");
+    return true;
+}
+
+/*
+ * Adds a ControllerRevision ahead of the VM, named as a WorkloadRestore would name it. If the
+ * VM references a revision, KubeVirt does not need the instance type or preference itself
+ * (pkg/instancetype/find).
+ */
+static bool add_revision(json_t *all, json_t *machine, const json_t *snapshot,
+                         const json_t *recorded)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_REVISION);
+    const char *of = dc_json_text_or_empty(recorded, "of");
+    json_t *matcher = json_object_get(json_object_get(machine, "spec"), of);
+    char label[DC_LABEL_SIZE];
+    dc_autojson json_t *name = json_sprintf(
+        "%s-%s-%s", dc_label_value(dc_json_text_or_empty(machine, "metadata.name"), label), of,
+        dc_json_text_or_empty(snapshot, "metadata.uid"));
+
+    if (!matcher)
+        return true;
+    return json_object_set(matcher, "revisionName", name) == 0 &&
+           json_array_append_new(
+               all, json_pack("{ss ss s{sO sO*} sO si}", "apiVersion", r->api_version, "kind",
+                              r->kind, "metadata", "name", name, "labels",
+                              json_object_get(recorded, "labels"), "data",
+                              json_object_get(recorded, "data"), "revision", 0)) == 0;
+}
+
+/*
+ * Annotates a VM whose instance type or preference has no ControllerRevision, and so is backed
+ * up only by name. Removes a stale annotation from an earlier recovery.
+ */
+static bool note_missing_revisions(json_t *machine)
+{
+    const json_t *spec = json_object_get(machine, "spec");
+    json_t *metadata = json_object_get(machine, "metadata");
+    bool type = json_object_get(spec, "instancetype") &&
+                !dc_json_str(spec, "instancetype.revisionName");
+    bool preference =
+        json_object_get(spec, "preference") && !dc_json_str(spec, "preference.revisionName");
+
+    /* May be absent. */
+    (void)json_object_del(json_object_get(metadata, "annotations"), DC_NOTE_NOT_EXPORTED);
+    if (!metadata || (!type && !preference))
+        return true;
+    return (json_object_get(metadata, "annotations") ||
+            dc_json_put(metadata, "annotations", json_object())) &&
+           dc_json_put(json_object_get(metadata, "annotations"), DC_NOTE_NOT_EXPORTED,
+                       json_string(!preference ? "instancetype"
+                                   : type      ? "instancetype, preference"
+                                               : "preference"));
+}
+
+static json_t *define_workload(const json_t *snapshot)
+{
+    dc_autojson json_t *workload = json_deep_copy(dc_json_at(snapshot, "status.workload"));
+    const char *kind = dc_json_text_or_empty(workload, "kind");
+    bool done = true;
+
+    if (strcmp(kind, "StatefulSet") == 0)
+        done = clean_set(workload);
+    else if (strcmp(kind, "Pod") == 0)
+        done = clean_pod(workload, snapshot);
+    else if (strcmp(kind, "VirtualMachine") == 0)
+        done = clean_machine(workload, snapshot);
+    return done ? dc_steal(workload) : NULL;
+}
+
+json_t *dc_ex_workload_define(const json_t *snapshot)
+{
+    dc_autojson json_t *all = json_array(), *workload = define_workload(snapshot);
+    const json_t *item;
+    size_t i;
+
+    if (!workload && dc_json_at(snapshot, "status.workload"))
+        return NULL;
+    json_array_foreach (dc_json_at(snapshot, "status.volumes"), i, item)
+        if (json_array_append_new(all, define_volume(snapshot, item, workload)) != 0)
+            return NULL;
+    json_array_foreach (dc_json_at(snapshot, "status.revisions"), i, item)
+        if (!add_revision(all, workload, snapshot, item))
+            return NULL;
+    return !workload ||
+                   (note_missing_revisions(workload) && json_array_append(all, workload) == 0)
+               ? dc_steal(all)
+               : NULL;
+}
+
+/* --- manifests.yaml --- */
+
+json_t *dc_ex_exact_make(const json_t *destination, bool is_tree, uint64_t size)
+{
+    const char *format = dc_json_str(destination, "format");
+
+    if (!format)
+        format = !destination                               ? "raw"
+                 : json_object_get(destination, "registry") ? "qcow2"
+                                                            : "zstd";
+    bool packed = strcmp(format, "gzip") == 0 || strcmp(format, "zstd") == 0;
+    return json_pack("{ss* ss* so*}", "compression", packed ? format : NULL, "format",
+                     strcmp(format, "qcow2") == 0 ? format : NULL, "size",
+                     is_tree || size == 0 ? NULL : json_integer((json_int_t)size));
+}
+
+/*
+ * Uses the recorded `exact` if there is one. An older controller may have recorded only the
+ * content type.
+ */
+static json_t *make_exact(const json_t *export, const json_t *volume, bool tree)
+{
+    const json_t *content = dc_json_find(dc_json_at(export, "status.contents"), "name",
+                                         dc_json_text_or_empty(volume, "name"));
+    json_t *recorded = json_object_get(content, "exact");
+
+    return recorded ? json_incref(recorded)
+                    : dc_ex_exact_make(dc_ex_destination(export), tree,
+                                       (uint64_t)dc_json_int(volume, "size"));
+}
+
+static json_t *make_import(const json_t *export, const json_t *volume)
+{
+    const char *name = dc_json_text_or_empty(volume, "name");
+    const bool tree = dc_json_text_is(volume, "content", "archive");
+    dc_autojson json_t *from = dc_ex_volume_destination(export, volume);
+
+    return json_pack("{ss ss s{ss} s{sO sO sO ss* so sO*}}", "apiVersion",
+                     dc_kube_resource(DC_KUBE_IMPORT)->api_version, "kind", "Import",
+                     "metadata", "name", name, "spec", "s3", json_object_get(from, "s3"),
+                     "checksum", json_object_get(volume, "digest"), "contentType",
+                     json_object_get(volume, "content"), "deviceNodes", tree ? "create" : NULL,
+                     "exact", make_exact(export, volume, tree), "decryption",
+                     json_object_get(from, "encryption"));
+}
+
+/*
+ * Writes warnings as YAML comments, since the backup may be all that its reader has. The caller
+ * checks for buffer overflow.
+ */
+static void add_warnings(struct dc_buf *text, const json_t *export)
+{
+    const json_t *all = dc_json_at(export, "status.definitions");
+    const char *missing = dc_json_annotation(json_array_get(all, 0), DC_NOTE_NOT_EXPORTED);
+    const char *by_name =
+        dc_json_annotation(dc_json_find(all, "kind", "VirtualMachine"), DC_NOTE_NOT_EXPORTED);
+    dc_autojson json_t *original = dc_recovery_original(json_array_get(all, 0));
+    const json_t *content;
+    size_t i;
+
+    if (missing)
+        (void)dc_buf_addf(text, "%s%.*s\n",
+                          dc_json_at(export, "status.push.missingVolumes")
+                              ? DC_MANIFESTS_PARTIAL
+                              : "# This backup lacks these volumes, which are no claims: ",
+                          (int)strcspn(missing, "\r\n"), missing);
+    if (strstr(dc_json_text_or_empty(original, "indications"), DC_INDICATION_SEPARATE))
+        (void)dc_buf_adds(text, "# About this backup: " DC_SEPARATE_TEXT "\n");
+    if (by_name)
+        (void)dc_buf_addf(
+            text, "# Of the virtual machine, this backup has only the name of: %s\n", by_name);
+    json_array_foreach (dc_json_at(export, "status.contents"), i, content) {
+        const char *left = dc_json_text_or_empty(content, "leftOut");
+
+        if (left[0])
+            (void)dc_buf_addf(text, "# Left out of %s: %.*s\n",
+                              dc_json_text_or_empty(content, "name"),
+                              (int)strcspn(left, "\r\n"), left);
+    }
+}
+
+/*
+ * Enlarges the PVC if needed, because the files of a full file system do not fit into a new one
+ * of the same size.
+ */
+static bool fit_files(json_t *claim, const json_t *volume)
+{
+    json_t *requests = dc_json_at(claim, "spec.resources.requests");
+    const uint64_t tar = (uint64_t)dc_json_int(volume, "size");
+    const uint64_t needed = dc_claim_needed_bytes(tar + tar / 16, false);
+
+    return !dc_json_text_is(claim, "kind", "PersistentVolumeClaim") ||
+           !dc_json_text_is(volume, "content", "archive") ||
+           needed <= dc_json_quantity(requests, "storage") ||
+           dc_json_put(requests, "storage", json_sprintf("%" PRIu64, needed));
+}
+
+static json_t *collect_objects(const json_t *export)
+{
+    dc_autojson json_t *all = json_array();
+    const json_t *volumes = dc_json_at(export, "status.push.volumes"), *item;
+    size_t i;
+
+    json_array_foreach (volumes, i, item)
+        if (json_array_append_new(all, make_import(export, item)) != 0)
+            return NULL;
+    json_array_foreach (dc_json_at(export, "status.definitions"), i, item) {
+        dc_autojson json_t *object = json_deep_copy(item);
+        const json_t *volume =
+            dc_json_find(volumes, "name", dc_json_text_or_empty(object, "metadata.name"));
+
+        if (!object || !dc_claim_fit_disk(object, dc_json_int(volume, "size")) ||
+            !fit_files(object, volume) || json_array_append(all, object) != 0)
+            return NULL;
+    }
+    return dc_steal(all);
+}
+
+/* Returns false if the documents exceed the buffer's limit. */
+static bool add_documents(struct dc_buf *documents, const struct dc_buf *first,
+                          const json_t *all)
+{
+    const json_t *object;
+    size_t i;
+
+    if (first && !dc_buf_add(documents, first->data, first->len))
+        return false;
+    json_array_foreach (all, i, object)
+        if (!dc_yaml_add_document(documents, object))
+            return false;
+    return true;
+}
+
+char *dc_ex_manifests_make_with(const json_t *export, const struct dc_buf *objects,
+                                const json_t *left_out, struct dc_err *err)
+{
+    dc_autobuf struct dc_buf text = DC_BUF(DC_EX_MANIFESTS_MAX);
+    DC_AUTO(dc_ex_text_done) struct dc_buf documents = {0};
+    dc_autojson json_t *all = collect_objects(export);
+
+    if (!all) {
+        (void)dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+        return NULL;
+    }
+    add_warnings(&text, export);
+    dc_ex_manifests_add_left_out(&text, left_out);
+    documents.max =
+        DC_EX_MANIFESTS_MAX - DC_MIN(text.len + DC_EX_CHECKSUM_LINE_SIZE, DC_EX_MANIFESTS_MAX);
+    if (text.failed || !add_documents(&documents, objects, all)) {
+        (void)dc_fail(err, DC_UNSUPPORTED, 0,
+                      "the manifests of this workload exceed 960 KiB; take several "
+                      "WorkloadSnapshots with fewer volumes");
+        return NULL;
+    }
+    return dc_ex_manifests_add_checked(&text, &documents, err) == 0 ? dc_buf_steal(&text)
+                                                                    : NULL;
+}
+
+char *dc_ex_manifests_make(const json_t *export, struct dc_err *err)
+{
+    return dc_ex_manifests_make_with(export, NULL, NULL, err);
+}

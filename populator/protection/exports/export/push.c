@@ -1,0 +1,649 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/export/push.c - the reconciler of exports that are stored in a bucket or a registry.
+ */
+#include "exports/export/push.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "exports/backups/backup_list.h"
+#include "exports/bucket_layout.h"
+#include "exports/export/bucket_calls.h"
+#include "exports/export/legacy_agent.h"
+#include "exports/export/manifest_header.h"
+#include "exports/export/manifests.h"
+#include "exports/export/object_lock.h"
+#include "exports/export/related_objects.h"
+#include "recovery/volumes.h"
+#include "runtime/schedule/scheduled_snapshot.h"
+
+/*
+ * Uploading the volumes can take hours, so ownership of the prefix is checked again before
+ * storing the manifests.
+ */
+enum folder { FOLDER_UNKNOWN, FOLDER_FOR_VOLUMES, FOLDER_FOR_MANIFESTS };
+
+struct state {
+    struct dc_ex_memories volumes; /* Must be the first member. */
+    struct dc_ex_bucket bucket;
+    enum folder folder; /* How far ownership of the prefix is confirmed. Failures reset it. */
+    unsigned probes;    /* The number of the next probe, or 0; see legacy_agent.h. */
+    bool unmarked;      /* The prefix was only probed and has no owner marker. */
+    int64_t complete_s; /* When the manifests were stored, or 0. */
+    struct dc_ex_application application;
+    bool found_manifests; /* The prefix already contains different manifests. */
+};
+
+/*
+ * Reserves the prefix only once all temporary PVCs are bound, so that a failed copy leaves
+ * nothing in the bucket.
+ */
+static void defer_folder(struct dc_ex_export *x)
+{
+    bool copies = false;
+
+    for (unsigned i = 0; i < x->n; i++)
+        copies =
+            copies || (!x->volumes[i].observed.bound && x->volumes[i].observed.stored_s == 0);
+    for (unsigned i = 0; copies && i < x->n; i++)
+        if (x->volumes[i].plan.action == DC_EX_RESERVE_FOLDER)
+            x->volumes[i].plan.action = DC_EX_REST;
+}
+
+/* --- status.push --- */
+
+/*
+ * Builds one volume's progress from its previous status, `before`. Returns NULL if nothing is
+ * known yet.
+ */
+static json_t *describe_transfer(const struct dc_ex_volume *volume, const json_t *before)
+{
+    const struct dc_ex_memory *m = volume->memory;
+    const int64_t stored_s = volume->observed.stored_s;
+    char percent[8] = "100%";
+
+    if (dc_json_str(before, "completionTime")) /* It may predate a restart. */
+        return json_deep_copy(before);
+    if (stored_s == 0 && m->size == 0)
+        return before ? json_deep_copy(before) : NULL;
+    if (stored_s == 0)
+        (void)snprintf(percent, sizeof percent, "%u%%",
+                       (unsigned)DC_MIN(m->transfer.read_bytes * 100 / m->size, 99ull));
+    return json_pack("{ss sI sI ss* ss* so*}", "progress", percent, "storedBytes",
+                     (json_int_t)m->transfer.stored_bytes, "resumedBytes",
+                     (json_int_t)m->transfer.resumed_bytes, "digest",
+                     stored_s > 0 && m->digest[0] ? m->digest : NULL, "version",
+                     stored_s > 0 && m->transfer.version[0] ? m->transfer.version : NULL,
+                     "completionTime", dc_ex_time_make(stored_s));
+}
+
+static json_t *describe_volume(const struct dc_ex_export *x, unsigned index)
+{
+    const struct dc_ex_volume *volume = &x->volumes[index];
+    const struct dc_ex_memory *m = volume->memory;
+    const json_t *before = dc_ex_transfer(x->object, index);
+    dc_autojson json_t *made = describe_transfer(volume, before);
+    bool is_new = dc_json_str(made, "completionTime") && !dc_json_str(before, "completionTime");
+
+    if (!made)
+        made = json_object();
+    if (!dc_json_put(made, "name", json_string(volume->name)))
+        return NULL;
+    if (!is_new)
+        return dc_steal(made);
+    dc_autojson json_t *to = dc_ex_volume_destination(x->object, made);
+    return dc_json_put(made, "url", json_incref(dc_json_at(to, "s3.url"))) &&
+                   dc_json_put(made, "content",
+                               json_string(m->tree ? "archive" : "kubevirt")) &&
+                   dc_json_put(made, "size", json_integer((json_int_t)m->size))
+               ? dc_steal(made)
+               : NULL;
+}
+
+static json_int_t sum_up(const json_t *volumes, const char *field)
+{
+    const json_t *volume;
+    json_int_t sum = 0;
+    size_t i;
+
+    json_array_foreach (volumes, i, volume)
+        sum += dc_json_int(volume, field);
+    return sum;
+}
+
+/* Volumes are weighted equally, because some sizes are not known yet. */
+static unsigned average_progress(const json_t *volumes)
+{
+    const json_t *volume;
+    unsigned long sum = 0;
+    size_t i;
+
+    json_array_foreach (volumes, i, volume)
+        sum += strtoul(dc_json_text_or_empty(volume, "progress"), NULL, 10);
+    return (unsigned)(sum / DC_MAX(json_array_size(volumes), 1u));
+}
+
+/*
+ * Lists the PVCs that the snapshot lacks, or returns NULL. A recorded list is kept, because the
+ * snapshot may be deleted before the export.
+ */
+static json_t *list_missing(const json_t *before, const json_t *snapshot)
+{
+    json_t *names = json_object_get(before, "missingVolumes"), *volume;
+    size_t i;
+
+    if (names)
+        return json_incref(names);
+    json_array_foreach (dc_json_at(snapshot, "status.excludedVolumes"), i, volume) {
+        if (!dc_snapshot_excludes_claim(volume))
+            continue;
+        if (!names)
+            names = json_array();
+        (void)json_array_append(names, json_object_get(volume, "name"));
+    }
+    return names;
+}
+
+static json_t *describe_workload(const struct dc_ex_export *x, const struct dc_ex_pushing *p)
+{
+    const json_t *before = dc_json_at(x->object, "status.push");
+    const int64_t complete_s = p->complete_s;
+    const bool stores =
+        complete_s == 0 && (dc_json_bool(before, "storingManifests") ||
+                            (p->unmarked && x->volumes->plan.action == DC_EX_STORE_MANIFESTS));
+    dc_autojson json_t *volumes = json_array();
+    char percent[8] = "100%";
+
+    if (dc_json_str(before, "completionTime"))
+        return json_deep_copy(before);
+    if (!x->volumes->name[0])
+        return NULL;
+    for (unsigned i = 0; i < x->n; i++)
+        if (json_array_append_new(volumes, describe_volume(x, i)) != 0)
+            return NULL;
+    if (complete_s == 0)
+        (void)snprintf(percent, sizeof percent, "%u%%", DC_MIN(average_progress(volumes), 99u));
+    dc_autojson json_t *to =
+        dc_ex_object_destination(dc_ex_destination(x->object), dc_ex_manifests_name(x->object));
+    return json_pack("{ss sI sI sO so* sO* so* so* sO*}", "progress", percent, "storedBytes",
+                     sum_up(volumes, "storedBytes"), "resumedBytes",
+                     sum_up(volumes, "resumedBytes"), "volumes", volumes, "missingVolumes",
+                     list_missing(before, x->snapshot), "manifests",
+                     complete_s > 0 ? dc_json_at(to, "s3.url") : NULL, "completionTime",
+                     dc_ex_time_make(complete_s), "storingManifests",
+                     stores ? json_true() : NULL, "objectsLeftOut",
+                     complete_s > 0 && json_array_size(p->left_out) > 0 ? p->left_out : NULL);
+}
+
+void dc_ex_report_push(const struct dc_ex_export *x, const struct dc_ex_pushing *p,
+                       struct dc_outcome *out)
+{
+    json_t *push = p->of_several ? describe_workload(x, p)
+                                 : describe_transfer(x->volumes, dc_ex_transfer(x->object, 0));
+
+    if (dc_json_str(push, "completionTime") && dc_ex_locked_until(x->object) > 0)
+        (void)dc_json_put(push, "lockedUntil", dc_ex_time_make(dc_ex_locked_until(x->object)));
+    dc_ex_report(x, p->expires_s, json_pack("{so*}", "push", push), out);
+}
+
+/* --- Volumes --- */
+
+void dc_ex_push_request(const json_t *destination, bool chain,
+                        const struct dc_credentials *login,
+                        const struct dc_server_settings *plain, struct dc_ex_push_request *ret)
+{
+    *ret = (struct dc_ex_push_request){.request = DECANT__V1ALPHA1__START_EXPORT_REQUEST__INIT,
+                                       .push = DECANT__V1ALPHA1__PUSH_EXPORT__INIT,
+                                       .chain = DECANT__V1ALPHA1__CHAIN_EXPORT__INIT,
+                                       .destination = DECANT__V1ALPHA1__DESTINATION__INIT};
+    dc_source_message(destination, login, plain, &ret->to);
+    if (ret->to.source.connection) {
+        ret->destination.service_namespace = ret->to.connection.service_namespace;
+        ret->destination.insecure_skip_verify = ret->to.connection.insecure_skip_verify;
+    }
+    if (json_object_get(destination, "registry")) {
+        ret->destination.kind_case = DECANT__V1ALPHA1__DESTINATION__KIND_REGISTRY;
+        ret->destination.registry = &ret->to.registry;
+    } else {
+        ret->destination.kind_case = DECANT__V1ALPHA1__DESTINATION__KIND_BUCKET;
+        ret->destination.bucket = &ret->to.http;
+    }
+    ret->push.destination = ret->chain.destination = &ret->destination;
+    ret->push.format = ret->chain.format =
+        dc_ex_borrow(dc_json_text_or_empty(destination, "format"));
+    ret->chain.changes_since = dc_ex_borrow(dc_json_text_or_empty(destination, "changesSince"));
+    if (chain) {
+        ret->request.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_CHAIN;
+        ret->request.chain = &ret->chain;
+    } else {
+        ret->request.action_case = DECANT__V1ALPHA1__START_EXPORT_REQUEST__ACTION_PUSH;
+        ret->request.push = &ret->push;
+    }
+}
+
+static void start_transfer(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+                           const struct state *s, struct dc_outcome *out)
+{
+    const struct dc_ex_context *c = x->view->context;
+    const struct dc_server_settings plain = {
+        .given = &c->settings->plain_registries,
+        .ns = dc_namespace(x->object),
+        .config = dc_view_get(x->view, DC_KUBE_CDICONFIG, NULL, "config")};
+    const bool chain = dc_ex_stores_workload(x->object);
+    dc_autojson json_t *index = chain ? dc_ex_index_destination(x->object, volume->name) : NULL;
+    Decant__V1alpha1__ObjectLock lock;
+    struct dc_ex_push_request r;
+
+    if (chain && !index) {
+        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", x->view->key);
+        return;
+    }
+    dc_ex_push_request(chain ? index : dc_ex_destination(x->object), chain, &s->bucket.login,
+                       &plain, &r);
+    dc_ex_lock_message(x->object, &lock, &r.to.http);
+    dc_ex_start(x, volume, &r.request, out);
+}
+
+static bool has_progressed(const struct dc_ex_transfer *before,
+                           const Decant__V1alpha1__ExportStatus *status)
+{
+    return status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_PUSHING &&
+           !status->waits_for[0] &&
+           (status->stored_bytes > before->stored_bytes ||
+            status->read_bytes > before->read_bytes);
+}
+
+void dc_ex_note_transfer(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status,
+                         int64_t now_s)
+{
+    /* The count stays, so that the pauses between attempts keep growing. */
+    if (has_progressed(&m->transfer, status))
+        m->failure.reason[0] = '\0';
+    dc_ex_note_content(m, status);
+    m->transfer = (struct dc_ex_transfer){
+        .read_bytes = status->read_bytes,
+        .stored_bytes = status->stored_bytes,
+        .resumed_bytes = status->resumed_bytes,
+        .verifies = status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_VERIFYING};
+    if (status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SUCCEEDED) {
+        m->served = DC_EX_STOPPED;
+        m->transfer.done_s = now_s;
+        (void)snprintf(m->transfer.version, sizeof m->transfer.version, "%s", status->version);
+        dc_ex_forget_failure(&m->failure);
+    } else if (status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_PUSHING ||
+               m->transfer.verifies) {
+        m->served = DC_EX_READABLE;
+    }
+}
+
+/*
+ * Records a failure and returns true if the requested lock or encryption is not assured.
+ * Version 0.1 agents support neither. `status` is NULL if there is no response or no lock.
+ */
+static bool lacks_protection(const struct dc_view *v,
+                             const Decant__V1alpha1__ExportStatus *status,
+                             struct dc_ex_memory *m)
+{
+    if (m->released)
+        dc_ex_note_failure(&m->failure, v, "AgentOutdated", DC_EX_AGENT_OUTDATED);
+    else if (status && status->phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_SUCCEEDED &&
+             !status->version[0])
+        dc_ex_note_failure(&m->failure, v, dc_err_reason(DC_RESTARTED),
+                           "the agent was restarted before it had reported which version is "
+                           "locked; the volume is stored again");
+    else
+        return false;
+    m->released = false;
+    return true;
+}
+
+static void note_pushing(const struct dc_view *v, const json_t *export, struct state *s,
+                         struct dc_outcome *out)
+{
+    Decant__V1alpha1__ExportStatus status;
+    struct dc_ex_memory *m = &s->volumes.all[s->volumes.turn];
+    const bool answered = dc_ex_note_start(v, &s->volumes, false, &status, out);
+    const bool locks = dc_ex_locked_until(export) > 0;
+
+    if ((locks || dc_ex_is_encrypted(export)) &&
+        lacks_protection(v, answered && locks ? &status : NULL, m)) {
+        m->generation = s->volumes.generation;
+        m->served = DC_EX_STOPPED;
+        return;
+    }
+    if (!answered)
+        return;
+    dc_ex_note_transfer(m, &status, dc_ex_now(v));
+    /* Recheck the likely causes. */
+    if (status.phase == DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED) {
+        s->bucket.has_login = false;
+        s->folder = FOLDER_UNKNOWN;
+    }
+}
+
+/* --- Reserving the prefix --- */
+
+/* Builds the strings for BackupRecord.lineages. Returns NULL if out of memory. */
+static json_t *list_lineages(const json_t *definitions)
+{
+    dc_autojson json_t *all = json_array();
+    const json_t *claim;
+    size_t i;
+
+    json_array_foreach (definitions, i, claim) {
+        dc_autojson json_t *original = dc_recovery_original(claim);
+        const char *lineage = dc_json_str(original, "lineage");
+
+        if (lineage && dc_json_text_is(claim, "kind", "PersistentVolumeClaim") &&
+            json_array_append_new(all, json_sprintf("%s %s", dc_name(claim), lineage)) != 0)
+            return NULL;
+    }
+    return dc_steal(all);
+}
+
+/*
+ * Waits until the status lists the volumes, because the owner marker is written once and must
+ * list all their objects.
+ */
+static void reserve_folder(struct dc_view *v, const json_t *export, struct state *s,
+                           struct dc_ex_failure *failure, struct dc_outcome *out)
+{
+    Decant__V1alpha1__ReserveFolderRequest request =
+        DECANT__V1ALPHA1__RESERVE_FOLDER_REQUEST__INIT;
+    dc_autojson json_t *all = dc_ex_object_names(export, DC_EX_ALL_OBJECTS);
+    dc_autojson json_t *unwritten = dc_ex_object_names(export, DC_EX_UNWRITTEN_OBJECTS);
+    dc_autofree char **objects = dc_ex_list_texts(all, &request.n_objects);
+    dc_autofree char **absent = dc_ex_list_texts(unwritten, &request.n_absent);
+    Decant__V1alpha1__BackupRecord record = DECANT__V1ALPHA1__BACKUP_RECORD__INIT;
+    const json_t *owner = dc_ex_find_owner(v, export);
+    const json_t *definitions = dc_json_at(export, "status.definitions");
+    dc_autojson json_t *original = dc_recovery_original(json_array_get(definitions, 0));
+    dc_autojson json_t *lineages = list_lineages(definitions);
+    dc_autofree char **lines = dc_ex_list_texts(lineages, &record.n_lineages);
+
+    if (!all || !unwritten || !objects || !absent || !lineages || !lines) {
+        (void)dc_fail(&out->failure, DC_NO_MEMORY, 0, "VolumeExport %s", v->key);
+        return;
+    }
+    if (!dc_ex_server(export, 0))
+        return;
+    request.objects = objects;
+    request.absent = absent;
+    request.record = &record;
+    record.lineages = lines;
+    record.indications = dc_ex_borrow(dc_json_text_or_empty(original, "indications"));
+    record.zone = dc_ex_borrow(dc_json_text_or_empty(owner, "status.timeZone"));
+    record.since = dc_ex_borrow(dc_json_text_or_empty(export, "spec.destination.changesSince"));
+    dc_ex_reserve(v, export, &s->bucket, owner, DC_BACKUP_OWNER, &request, failure, out);
+}
+
+static void grant_folder(const json_t *export, struct state *s)
+{
+    s->folder = dc_ex_is_all_stored(export) ? FOLDER_FOR_MANIFESTS : FOLDER_FOR_VOLUMES;
+    /*
+     * Keep the failure count for the backoff, since the upload itself may be what keeps
+     * failing.
+     */
+    for (unsigned i = 0; i < s->volumes.n; i++) {
+        struct dc_ex_failure *failure = &s->volumes.all[i].failure;
+
+        if (i == s->volumes.turn || strcmp(failure->reason, DC_EX_FOLDER_TAKEN) == 0)
+            failure->reason[0] = '\0';
+    }
+}
+
+static void refuse_folder(const struct dc_view *v, const json_t *export, const char *owner_name,
+                          const char *obstacle, struct dc_ex_failure *failure)
+{
+    char why[DC_EX_TEXT_SIZE / 2], text[DC_EX_TEXT_SIZE];
+
+    if (dc_backup_is_manifests(obstacle))
+        (void)snprintf(why, sizeof why,
+                       "already contains a complete backup, which is never overwritten");
+    else if (obstacle[0])
+        (void)snprintf(why, sizeof why, "contains the object %.200s from another writer",
+                       obstacle);
+    else
+        (void)snprintf(why, sizeof why, "belongs to another %.200s", owner_name);
+    (void)snprintf(text, sizeof text,
+                   "the prefix in the bucket %s. Create a VolumeExport with another url; or, "
+                   "if nobody uses that prefix, delete all its objects%s",
+                   why, dc_ex_locked_until(export) > 0 ? " with their versions" : "");
+    dc_ex_note_failure(failure, v, DC_EX_FOLDER_TAKEN, text);
+}
+
+static void note_reservation(struct dc_view *v, const json_t *export, struct state *s,
+                             struct dc_ex_failure *failure)
+{
+    bool unknown = false;
+    const Decant__V1alpha1__ReserveFolderResponse *is = (const void *)dc_ex_note_call(
+        v, &s->bucket,
+        dc_ex_locked_until(export) > 0 || dc_ex_is_encrypted(export) ? NULL : &unknown,
+        failure);
+
+    s->folder = FOLDER_UNKNOWN;
+    s->probes = unknown ? 1 : 0;
+    s->unmarked = unknown;
+    if (!is)
+        return;
+    const bool is_own = strcmp(dc_uid(dc_ex_find_owner(v, export)), is->owner) == 0;
+    if (is_own && !is->obstacle[0])
+        grant_folder(export, s);
+    else if (is_own && dc_backup_is_manifests(is->obstacle))
+        dc_ex_note_failure(failure, v, DC_EX_FOLDER_TAKEN,
+                           "the bucket already has a complete backup of this snapshot, which "
+                           "is never overwritten");
+    else
+        refuse_folder(v, export, is->owner_name, is->obstacle, failure);
+}
+
+static void note_probe(struct dc_view *v, const json_t *export, struct state *s,
+                       struct dc_ex_failure *failure)
+{
+    const char *obstacle =
+        dc_ex_released_note_probe(v, export, &s->bucket, &s->probes, failure);
+
+    if (obstacle && obstacle[0])
+        refuse_folder(v, export, "", obstacle, failure);
+    else if (obstacle)
+        grant_folder(export, s);
+}
+
+/* --- The manifests --- */
+
+static void store_manifests(struct dc_view *v, const json_t *export, struct state *s,
+                            struct dc_ex_failure *failure, struct dc_outcome *out)
+{
+    Decant__V1alpha1__StoreObjectRequest request = DECANT__V1ALPHA1__STORE_OBJECT_REQUEST__INIT;
+    const bool locks = dc_ex_locked_until(export) > 0;
+    const struct dc_ex_object_call call = {
+        locks ? DC_EX_STEP_LOCKED_MANIFESTS : DC_EX_STEP_MANIFESTS,
+        locks ? "StoreLockedObject" : "StoreObject", &request.base, &request.to,
+        dc_ex_manifests_name(export)};
+    struct dc_err err = {0};
+
+    if (s->found_manifests) {
+        dc_ex_load(v, export, &s->bucket, DC_EX_STEP_FOUND_MANIFESTS, call.object, failure,
+                   out);
+        return;
+    }
+    if (!dc_ex_gather_application(v, export, &s->application, failure, out))
+        return;
+    dc_autofree char *text = dc_ex_manifests_make_with(export, &s->application.documents,
+                                                       s->application.left_out, &err);
+    if (!text) {
+        dc_ex_fail_step(failure, v, dc_err_reason(err.kind), err.msg, out);
+        return;
+    }
+    request.data = (ProtobufCBinaryData){strlen(text), (uint8_t *)text};
+    request.create_only = true;
+    dc_ex_call_any_agent(v, export, &s->bucket, &call, failure, out);
+    explicit_bzero(text, request.data.len);
+}
+
+static void complete_backup(const struct dc_view *v, struct state *s,
+                            struct dc_ex_failure *failure)
+{
+    dc_ex_forget_failure(failure);
+    dc_ex_text_done(&s->application.documents);
+    s->complete_s = dc_ex_now(v);
+}
+
+static void note_found_manifests(struct dc_view *v, const json_t *export, struct state *s,
+                                 struct dc_ex_failure *failure)
+{
+    const ProtobufCMessage *reply = dc_ex_note_call(v, &s->bucket, NULL, failure);
+    DC_AUTO(dc_ex_text_done) struct dc_buf text = {0};
+    struct dc_err ignored = {0};
+
+    s->found_manifests = false;
+    if (reply &&
+        dc_ex_open_loaded(dc_ex_is_encrypted(export), &s->bucket, reply, &text, &ignored) ==
+            0 &&
+        dc_ex_accept_manifests(export, &text, &s->application)) {
+        complete_backup(v, s, failure);
+        return;
+    }
+    s->folder = FOLDER_UNKNOWN;
+    if (reply)
+        refuse_folder(v, export, "", DC_BACKUP_MANIFESTS, failure);
+}
+
+static void note_manifests(struct dc_view *v, struct state *s, struct dc_ex_failure *failure)
+{
+    const struct dc_agent_answer *answer = dc_agent_answer(v);
+
+    s->found_manifests = answer && answer->err.kind == DC_EXISTS;
+    if (s->found_manifests)
+        return;
+    if (!dc_ex_note_call(v, &s->bucket, NULL, failure)) {
+        if (s->bucket.outdated == 0) /* Otherwise retry with the next agent. */
+            s->folder = FOLDER_UNKNOWN;
+        return;
+    }
+    complete_backup(v, s, failure);
+}
+
+/* --- The reconciler --- */
+
+static void note_answer(struct dc_view *v, const json_t *export, struct state *s,
+                        struct dc_outcome *out)
+{
+    struct dc_ex_failure *failure = &s->volumes.all[s->volumes.turn].failure;
+
+    if (v->step == DC_EX_STEP_LOGIN)
+        dc_ex_note_login(v, export, &s->bucket, failure);
+    else if (v->step == DC_EX_STEP_RESERVE)
+        note_reservation(v, export, s, failure);
+    else if (v->step == DC_EX_STEP_PROBE)
+        note_probe(v, export, s, failure);
+    else if (v->step == DC_EX_STEP_START)
+        note_pushing(v, export, s, out);
+    else if (v->step == DC_EX_STEP_APPLICATION)
+        dc_ex_note_application(v, export, &s->application, failure);
+    else if (v->step == DC_EX_STEP_FOUND_MANIFESTS)
+        note_found_manifests(v, export, s, failure);
+    else if (v->step == DC_EX_STEP_MANIFESTS || v->step == DC_EX_STEP_LOCKED_MANIFESTS)
+        note_manifests(v, s, failure);
+}
+
+static struct dc_ex_pushing observe_pushing(const struct dc_ex_export *x, const struct state *s)
+{
+    const json_t *export = x->object;
+    struct dc_ex_pushing p = {.has_login = s->bucket.has_login,
+                              .unmarked = s->unmarked,
+                              .left_out = s->application.left_out,
+                              .of_several = dc_ex_stores_workload(export),
+                              .all_stored = dc_ex_is_all_stored(export)};
+
+    for (unsigned i = 0; i < x->n; i++)
+        dc_ex_observe_transfer(export, i, &x->volumes[i]);
+    if (p.of_several) {
+        p.needs_folder = s->folder < (p.all_stored ? FOLDER_FOR_MANIFESTS : FOLDER_FOR_VOLUMES);
+        p.missing = json_string_value(
+            json_array_get(dc_json_at(export, "status.push.missingVolumes"), 0));
+        p.complete_s = dc_time_s(export, "status.push.completionTime");
+        if (p.complete_s == 0)
+            p.complete_s = s->complete_s;
+    }
+    const int64_t end_s = p.of_several ? p.complete_s : x->volumes->observed.stored_s;
+    p.expires_s = end_s > 0 ? end_s + dc_ex_ttl(export) : DC_EX_NEVER;
+    return p;
+}
+
+static void act(const struct dc_ex_export *x, struct dc_ex_volume *volume, struct state *s,
+                struct dc_outcome *out)
+{
+    const enum dc_ex_action action = volume->plan.action;
+    struct dc_ex_failure *failure = &volume->memory->failure;
+
+    if (action == DC_EX_READ_LOGIN)
+        dc_ex_read_login(x->view, x->object, &s->bucket, failure, out);
+    else if (action == DC_EX_RESERVE_FOLDER && s->probes > 0)
+        dc_ex_released_probe(x->view, x->object, &s->bucket, s->probes, failure, out);
+    else if (action == DC_EX_RESERVE_FOLDER)
+        reserve_folder(x->view, x->object, s, failure, out);
+    else if (action == DC_EX_START)
+        start_transfer(x, volume, s, out);
+    else if (action == DC_EX_STORE_MANIFESTS)
+        store_manifests(x->view, x->object, s, failure, out);
+    else
+        dc_ex_act(x, volume, out);
+}
+
+static void reconcile_push(struct dc_view *v, const json_t *export, void *state,
+                           struct dc_outcome *out)
+{
+    DC_AUTO(dc_ex_export_done) struct dc_ex_export x = {0};
+    struct state *s = state;
+
+    if (dc_ex_follows_schedule(v, export))
+        return;
+    if (v->step != DC_EX_STEP_NONE)
+        note_answer(v, export, s, out);
+    dc_ex_age_login(v, &s->bucket);
+    if (dc_ex_note_step(v, export, &s->volumes, out) ||
+        !dc_ex_observe(v, export, &s->volumes, &x, out))
+        return;
+
+    const struct dc_ex_pushing pushing = observe_pushing(&x, s);
+    for (unsigned i = 0; i < x.n; i++)
+        dc_ex_plan_push(&x.volumes[i].observed, &pushing, i == 0, &x.volumes[i].plan);
+    defer_folder(&x);
+    dc_ex_explain_delays(&x);
+    if (!dc_ex_is_unknown(&x))
+        dc_ex_report_push(&x, &pushing, out);
+
+    struct dc_ex_volume *volume = dc_ex_take_turn(&x, out);
+    if (volume)
+        act(&x, volume, s, out);
+}
+
+static bool is_push(const struct dc_runtime_config *config, const json_t *export)
+{
+    (void)config;
+    return dc_ex_destination(export) && !dc_ex_is_scheduled(export) &&
+           !dc_json_is_deleting(export);
+}
+
+static void clear_state(void *context, void *state)
+{
+    struct state *s = state;
+
+    (void)context;
+    free(s->volumes.all);
+    dc_ex_application_done(&s->application);
+    dc_credentials_done(&s->bucket.login);
+}
+
+const struct dc_reconciler dc_ex_push_reconciler = {
+    .kind = DC_KUBE_VOLUMEEXPORT,
+    .selects = is_push,
+    .log_key = "export",
+    .state_size = sizeof(struct state),
+    .clear = clear_state,
+    .reconcile = reconcile_push,
+};

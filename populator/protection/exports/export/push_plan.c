@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/export/push_plan.c - decides the next step of an upload, and whether it has
+ * succeeded.
+ */
+#include "exports/export/push.h"
+
+#include <string.h>
+
+#include "exports/bucket_layout.h"
+#include "exports/export/bucket_calls.h"
+
+/* The polling interval while an agent uploads a volume. */
+#define POLL_S 3
+
+/*
+ * If a pod used the PVC during the upload, the upload may lack its writes and does not count as
+ * complete.
+ */
+void dc_ex_observe_transfer(const json_t *export, unsigned index, struct dc_ex_volume *volume)
+{
+    const struct dc_ex_memory *m = volume->memory;
+    struct dc_ex_observed *o = &volume->observed;
+
+    o->verifies = m->transfer.verifies;
+    o->stored_s = dc_time_s(dc_ex_transfer(export, index), "completionTime");
+    if (o->stored_s == 0 && o->served == DC_EX_STOPPED && !o->outdated)
+        o->stored_s = m->transfer.done_s;
+}
+
+static bool waits_for_login(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
+                            struct dc_ex_plan *plan)
+{
+    if (p->has_login)
+        return false;
+    if (dc_ex_waits_for_retry(o, plan))
+        return true;
+    plan->unknown = true;
+    plan->action = DC_EX_READ_LOGIN;
+    return true;
+}
+
+static bool waits_for_destination(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
+                                  struct dc_ex_plan *plan)
+{
+    if (!p->needs_folder)
+        return waits_for_login(o, p, plan);
+    if (strcmp(o->failure, DC_EX_FOLDER_TAKEN) == 0)
+        dc_ex_plan_release(o, plan);
+    if (dc_ex_waits_for_retry(o, plan) || waits_for_login(o, p, plan))
+        return true;
+    if (o->failure[0])
+        dc_ex_plan_report(plan, DC_EX_PENDING, o->failure, "%s", o->failure_text);
+    else
+        dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
+                          "the prefix is being reserved in the bucket");
+    plan->action = DC_EX_RESERVE_FOLDER;
+    return true;
+}
+
+static void plan_transfer(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
+                          struct dc_ex_plan *plan)
+{
+    if (dc_ex_waits_for_claim(o, plan) || waits_for_destination(o, p, plan) ||
+        !dc_ex_plan_attach(o, POLL_S, plan))
+        return;
+    if (o->verifies)
+        dc_ex_plan_report(plan, DC_EX_RUNNING, "Verifying",
+                          "the volume is stored, and is being read back");
+    else
+        dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
+                          "the volume is being stored at its destination");
+}
+
+/* Plans for a volume that is uploaded while the manifests are not yet. */
+static void plan_manifests(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
+                           bool is_due, struct dc_ex_plan *plan)
+{
+    dc_ex_plan_report(plan, DC_EX_RUNNING, "Pushing",
+                      is_due ? "all volumes are stored; their manifests follow"
+                             : "the volumes are being stored at their destination");
+    dc_ex_plan_release(o, plan);
+    if (plan->action == DC_EX_REST && is_due && !dc_ex_waits_for_retry(o, plan) &&
+        !waits_for_destination(o, p, plan))
+        plan->action = DC_EX_STORE_MANIFESTS;
+}
+
+static void plan_end(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
+                     struct dc_ex_plan *plan)
+{
+    if (p->missing)
+        dc_ex_plan_report(
+            plan, DC_EX_SUCCEEDED, "Pushed",
+            "the backup is partial: the WorkloadSnapshot lacks PVC %s (see "
+            "status.push.missingVolumes). The other volumes and their manifests are stored",
+            p->missing);
+    else
+        dc_ex_plan_report(
+            plan, DC_EX_SUCCEEDED, "Pushed",
+            p->of_several ? "all volumes and their manifests are stored at their destination"
+                          : "the volume is stored at its destination");
+    dc_ex_plan_end(o, p->expires_s, plan);
+    if (plan->action == DC_EX_REST && o->has_own_copy && !o->node[0] && !o->worker.remains)
+        plan->action = DC_EX_DELETE_COPY;
+}
+
+void dc_ex_plan_push(const struct dc_ex_observed *o, const struct dc_ex_pushing *p,
+                     bool is_first, struct dc_ex_plan *ret)
+{
+    dc_ex_plan_begin(o, ret);
+    if (o->stored_s == 0)
+        plan_transfer(o, p, ret);
+    else if (p->of_several && p->complete_s == 0)
+        plan_manifests(o, p, is_first && p->all_stored, ret);
+    else
+        plan_end(o, p, ret);
+}

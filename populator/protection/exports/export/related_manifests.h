@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/export/related_manifests.h - pure functions that turn a workload's related objects
+ * into manifests for another cluster.
+ *
+ * A manifest shares JSON values with its original object. A NULL result means out of memory.
+ */
+#pragma once
+#include "kube/object.h"
+
+/*
+ * Returns true if the Service selects the workload's pods, or is a StatefulSet's governing
+ * Service.
+ */
+bool dc_ex_is_service_of(const json_t *service, const json_t *workload);
+/*
+ * Returns true if the Service could select the workload's pods once they get more labels at run
+ * time, as a database leader does.
+ */
+bool dc_ex_may_be_service_of(const json_t *service, const json_t *workload);
+
+/*
+ * Builds the manifest of a Service, ServiceAccount, ConfigMap or Secret. `kind` is needed
+ * because list items lack that field.
+ */
+json_t *dc_ex_object_define(enum dc_kube_kind kind, const json_t *object);
+/*
+ * Returns true for a ServiceAccount token Secret. It is useless in another cluster, and would
+ * leak credentials for this one.
+ */
+bool dc_ex_is_account_token(const json_t *secret);
+
+/*
+ * These build the manifests of a scheduled WorkloadSnapshot (suspended) and of its
+ * VolumeExport.
+ */
+json_t *dc_ex_schedule_define(const json_t *schedule);
+json_t *dc_ex_export_define(const json_t *export);

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/export/status.c - pure functions that build the status fields common to downloads and
+ * pushes.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "exports/bucket_layout.h"
+#include "exports/export/manifests.h"
+#include "exports/reader/volume.h"
+
+const struct dc_ex_volume *dc_ex_speaker(const struct dc_ex_export *x)
+{
+    const struct dc_ex_volume *other = NULL;
+
+    for (unsigned i = 0; i < x->n; i++)
+        if (x->volumes[i].delay != DC_EX_NO_DELAY)
+            return &x->volumes[i];
+    for (unsigned i = 0; i < x->n; i++) {
+        if (x->volumes[i].plan.phase == DC_EX_PENDING)
+            return &x->volumes[i];
+        if (x->volumes[i].plan.phase != DC_EX_READY && !other)
+            other = &x->volumes[i];
+    }
+    return other ? other : x->volumes;
+}
+
+/* --- Contents --- */
+
+static json_t *make_stat(const struct dc_file_stat *s)
+{
+    return json_pack("{sI sI sI sI sI}", "uid", (json_int_t)s->uid, "gid", (json_int_t)s->gid,
+                     "mode", (json_int_t)s->mode, "mtime", (json_int_t)s->mtime_s,
+                     "mtimeNanoseconds", (json_int_t)s->mtime_ns);
+}
+
+static json_t *describe_content(const json_t *export, const struct dc_ex_volume *volume)
+{
+    const struct dc_ex_memory *m = volume->memory;
+    const struct dc_volume_content *c = &m->content;
+    dc_autojson json_t *exact = dc_ex_exact_make(dc_ex_destination(export), m->tree, m->size);
+
+    if (!c->known && !dc_json_text_is(volume->claim, "spec.volumeMode", "Block"))
+        return json_pack(
+            "{ss ss}", "name", volume->name, "leftOut",
+            "not known: the node agent is an older version, which exports only disk.img if the "
+            "volume has that file; export it again after the upgrade");
+    if (c->has_disk_file && (!dc_json_put(exact, "file", make_stat(&c->file)) ||
+                             !dc_json_put(exact, "directory", make_stat(&c->directory))))
+        return NULL;
+    return json_pack("{ss ss sO ss*}", "name", volume->name, "contentType",
+                     m->tree ? "archive" : "kubevirt", "exact", exact, "leftOut",
+                     c->left_out[0] ? c->left_out : NULL);
+}
+
+/*
+ * An uploaded volume's entry is never rewritten, because a restarted controller could not
+ * rebuild it.
+ */
+static bool add_content(json_t *contents, const json_t *export,
+                        const struct dc_ex_volume *volume)
+{
+    json_t *before = dc_json_find(dc_json_at(export, "status.contents"), "name", volume->name);
+    const bool is_stored = volume->observed.stored_s > 0;
+
+    if (is_stored && before)
+        return json_array_append(contents, before) == 0;
+    const bool is_known =
+        is_stored ? volume->memory->transfer.done_s > 0 : volume->plan.phase == DC_EX_READY;
+    return !is_known || json_array_append_new(contents, describe_content(export, volume)) == 0;
+}
+
+static json_t *make_contents(const struct dc_ex_export *x)
+{
+    dc_autojson json_t *contents = json_array();
+
+    for (unsigned i = 0; i < x->n; i++)
+        if (!add_content(contents, x->object, &x->volumes[i]))
+            return NULL;
+    return dc_steal(contents);
+}
+
+/* --- Where the volumes are --- */
+
+static json_t *make_server(const struct dc_ex_volume *volume)
+{
+    const struct dc_ex_plan *plan = &volume->plan;
+    const char *claim = dc_json_str(volume->worker.claim, "metadata.uid");
+    char agent[DC_AGENT_TARGET_SIZE] = "", worker[DC_WORKER_NAME_SIZE];
+
+    if (plan->phase == DC_EX_READY)
+        dc_agent_target(&volume->agent, agent);
+    return json_pack("{ss ss ss ss ss* ss* sI}", "volume", volume->name, "id", volume->id,
+                     "node", plan->node, "agent", agent, "bundle",
+                     plan->node[0] && volume->bundle[0] ? volume->bundle : NULL, "worker",
+                     plan->node[0] && claim ? dc_worker_name(claim, worker) : NULL,
+                     "generation", (json_int_t)plan->generation);
+}
+
+/*
+ * Builds status.servers. For a WorkloadSnapshot it lists every volume from the start, because
+ * it is the export's record of its volumes.
+ */
+static json_t *make_servers(const struct dc_ex_export *x)
+{
+    dc_autojson json_t *servers = json_array();
+    const bool several = dc_ex_is_of_workload(x->object);
+
+    for (unsigned i = 0; i < x->n; i++)
+        if (x->volumes[i].name[0] && (several || x->volumes[i].plan.generation > 0) &&
+            json_array_append_new(servers, make_server(&x->volumes[i])) != 0)
+            return NULL;
+    return dc_steal(servers);
+}
+
+/* --- The source --- */
+
+/*
+ * A WorkloadSnapshot's manifests are recorded once, because it may be deleted before the
+ * export.
+ */
+static json_t *make_definitions(const struct dc_ex_export *x, bool ready)
+{
+    json_t *before = dc_json_at(x->object, "status.definitions");
+
+    if (!dc_ex_is_of_workload(x->object))
+        return ready ? json_pack("[o]", dc_ex_claim_define(x->volumes->name, x->volumes->claim))
+                     : NULL;
+    if (before)
+        return json_incref(before);
+    return x->snapshot ? dc_ex_workload_define(x->snapshot) : NULL;
+}
+
+/*
+ * The UID is pinned so that all volumes come from the same snapshot, even if its name is
+ * reused.
+ */
+static json_t *get_source_uid(const struct dc_ex_export *x)
+{
+    json_t *before = dc_json_at(x->object, "status.sourceUID");
+
+    return before ? before : dc_json_at(x->snapshot, "metadata.uid");
+}
+
+/* --- The complete status --- */
+
+/* The success message mentions omitted files, because users rarely read further. */
+static void set_ready(const struct dc_ex_export *x, const struct dc_ex_plan *plan,
+                      const json_t *contents, struct dc_outcome *out)
+{
+    const bool done = plan->phase == DC_EX_READY || plan->phase == DC_EX_SUCCEEDED;
+    const bool retries = dc_ex_speaker(x)->delay == DC_EX_RETRYING;
+    const bool usual = (plan->phase != DC_EX_PENDING && !retries) ||
+                       strcmp(plan->reason, "Starting") == 0 ||
+                       strcmp(plan->reason, "Copying") == 0;
+    dc_autojson json_t *longer = NULL;
+    const json_t *content;
+    size_t i;
+
+    json_array_foreach (contents, i, content)
+        if (done && !longer && dc_json_str(content, "leftOut"))
+            longer = json_sprintf("%s. Left out of %s (see status.contents): %s", plan->message,
+                                  dc_json_text_or_empty(content, "name"),
+                                  dc_json_str(content, "leftOut"));
+    dc_ex_set_ready(out, x->view, x->object, done, usual ? DC_KUBE_NORMAL : DC_KUBE_WARNING,
+                    plan->reason, longer ? json_string_value(longer) : plan->message);
+}
+
+static void warn_of_slow_attach(const struct dc_ex_export *x, struct dc_outcome *out)
+{
+    const struct dc_ex_volume *volume = dc_ex_speaker(x);
+
+    if (volume->delay == DC_EX_SLOW_ATTACH &&
+        !dc_json_find(dc_json_at(x->object, "status.conditions"), "message",
+                      volume->plan.message))
+        dc_add_event(out, DC_KUBE_WARNING, "AttachSlow", "%s", volume->plan.message);
+}
+
+void dc_ex_report(const struct dc_ex_export *x, int64_t expires_s, json_t *own,
+                  struct dc_outcome *out)
+{
+    static const char *const phases[] = {[DC_EX_PENDING] = "Pending",
+                                         [DC_EX_READY] = "Ready",
+                                         [DC_EX_TERMINATED] = "Terminated",
+                                         [DC_EX_RUNNING] = "Running",
+                                         [DC_EX_SUCCEEDED] = "Succeeded"};
+    const struct dc_ex_plan *plan = &dc_ex_speaker(x)->plan;
+    dc_autojson json_t *contents = make_contents(x), *members = own;
+    dc_autojson json_t *status = json_pack(
+        "{ss so* so so* sO* sO*}", "phase", phases[plan->phase], "ttlExpirationTime",
+        dc_ex_time_make(expires_s == DC_EX_NEVER ? 0 : expires_s), "servers", make_servers(x),
+        "definitions", make_definitions(x, plan->phase == DC_EX_READY), "sourceUID",
+        get_source_uid(x), "contents", json_array_size(contents) > 0 ? contents : NULL);
+
+    dc_set_status(out, contents && json_object_update(status, members) == 0 ? dc_steal(status)
+                                                                            : NULL);
+    set_ready(x, plan, contents, out);
+    warn_of_slow_attach(x, out);
+}

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/reader/agent_calls.c - calls to the node agent or worker pod that start, poll and
+ * stop a volume's export.
+ *
+ * StartExport is idempotent: repeating it returns the current status, and resumes an export
+ * that a restart interrupted.
+ */
+#include <stdio.h>
+
+#include "exports/bucket_layout.h"
+#include "exports/export/legacy_agent.h"
+#include "exports/reader/volume.h"
+#include "shared/agent_client/job_calls.h"
+#include "shared/agent_client/volume_message.h"
+#include "shared/volumes/new_pv_binding.h"
+
+#define START_MS 15000u
+
+/*
+ * After this long without a response, the error is reported. A worker pod is also replaced,
+ * because its certificate may be from a CA that has been retired.
+ */
+#define SILENT_S 60
+/* After this many failures in a row, the next attempt runs on another node. */
+#define TRIES_PER_NODE 3u
+
+static struct dc_agents *get_agents(const struct dc_view *v)
+{
+    return ((const struct dc_ex_context *)v->context)->agents;
+}
+
+/* --- Starting --- */
+
+void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+                 Decant__V1alpha1__StartExportRequest *request, struct dc_outcome *out)
+{
+    const struct dc_volume_objects objects = {
+        .volume = volume->volume,
+        .claim = volume->claim,
+        .temporary = volume->snapshot[0] && !dc_is_read_only(volume->volume),
+        .driver = dc_view_get(x->view, DC_KUBE_CSIDRIVER, NULL,
+                              dc_json_str(volume->volume, "spec.csi.driver")),
+        .pod = volume->agent.pod};
+    struct dc_volume_message message = {0};
+    char claim[DC_CLAIM_TEXT_SIZE];
+
+    if (dc_volume_message(&objects, &message, &out->failure) != 0)
+        return;
+    request->export_id = volume->id;
+    request->generation = volume->plan.generation;
+    request->claim =
+        dc_ex_borrow(dc_claim_text(dc_namespace(x->object), volume->observed.claim, claim));
+    request->volume = &message.volume;
+    if (!volume->observed.node[0]) { /* The new attempt may use a different agent. */
+        volume->memory->released = false;
+        volume->memory->silent_s = 0;
+    }
+    out->step = DC_EX_STEP_START;
+    (void)snprintf(volume->memory->node, sizeof volume->memory->node, "%s", volume->plan.node);
+    if (volume->memory->released)
+        dc_ex_released_start(x->view, &volume->agent, request, START_MS, out);
+    else
+        dc_call_agent(out, get_agents(x->view), &volume->agent, "StartExport", &request->base,
+                      START_MS);
+    dc_volume_message_done(&message);
+}
+
+static void note_silence(const struct dc_view *v, struct dc_ex_memories *memories,
+                         const struct dc_err *err, struct dc_outcome *out)
+{
+    struct dc_ex_memory *m = &memories->all[memories->turn];
+
+    out->failure = *err;
+    if (m->silent_s == 0)
+        m->silent_s = dc_ex_now(v);
+    const bool is_long = dc_ex_now(v) - m->silent_s >= SILENT_S;
+    const bool is_lost = is_long && memories->by_worker;
+
+    if (is_lost || !dc_err_retryable(err->kind)) {
+        m->generation = memories->generation;
+        m->served = DC_EX_STOPPED;
+        m->silent_s = 0;
+        dc_ex_note_failure(&m->failure, v,
+                           is_lost ? "WorkerUnreachable" : dc_err_reason(err->kind), err->msg);
+    }
+    (void)snprintf(m->silence, sizeof m->silence, "%.255s", is_long ? err->msg : "");
+}
+
+bool dc_ex_note_start(const struct dc_view *v, struct dc_ex_memories *memories, bool serves,
+                      Decant__V1alpha1__ExportStatus *ret, struct dc_outcome *out)
+{
+    struct dc_ex_memory *m = &memories->all[memories->turn];
+    const struct dc_agent_answer *answer = dc_agent_answer(v);
+    const ProtobufCMessage *reply = answer ? answer->reply : NULL;
+
+    if (!reply) {
+        if (answer && answer->err.kind == DC_UNSUPPORTED && !m->released)
+            m->released = true;
+        else if (answer)
+            note_silence(v, memories, &answer->err, out);
+        else if (v->trouble) /* The call could not be sent. */
+            note_silence(v, memories, v->trouble, out);
+        return false;
+    }
+    if (m->released)
+        dc_export_status_from_released((const Decant__V1alpha1__FillStatus *)reply, serves,
+                                       ret);
+    else
+        *ret = *(const Decant__V1alpha1__ExportStatus *)reply;
+    if (ret->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_ATTACHING || ret->waits_for[0] ||
+        m->served != DC_EX_STARTING || m->generation != memories->generation)
+        m->attaching_s = dc_ex_now(v);
+    m->generation = memories->generation;
+    m->served = DC_EX_STARTING;
+    m->asked_s = dc_ex_now(v);
+    m->silent_s = 0;
+    m->has_stored |= ret->stored_bytes > 0;
+    if (ret->phase != DECANT__V1ALPHA1__EXPORT_PHASE__EXPORT_FAILED || !ret->error)
+        return true;
+    m->served = DC_EX_STOPPED;
+    m->refused = m->refused || ret->error->refused_by[0];
+    dc_ex_note_failure(&m->failure, v,
+                       serves ? ret->error->reason : dc_ex_push_reason(ret->error->reason),
+                       ret->error->message);
+    if (m->failure.count % TRIES_PER_NODE == 0 && !m->has_stored)
+        memcpy(m->failed_node, m->node, sizeof m->failed_node);
+    return true;
+}
+
+static struct dc_file_stat read_stat(const Decant__V1alpha1__FileStat *s)
+{
+    return (struct dc_file_stat){.uid = s->uid,
+                                 .gid = s->gid,
+                                 .mode = s->mode,
+                                 .mtime_s = s->mtime,
+                                 .mtime_ns = s->mtime_nanoseconds};
+}
+
+void dc_ex_note_content(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status)
+{
+    const Decant__V1alpha1__VolumeContent *from = status->content;
+    const Decant__V1alpha1__DiskFile *file = from ? from->disk_file : NULL;
+    struct dc_volume_content *to = &m->content;
+
+    m->size = status->size;
+    m->tree = status->tree;
+    (void)snprintf(m->digest, sizeof m->digest, "%s", status->digest);
+    *to = (struct dc_volume_content){.known = from != NULL};
+    if (from)
+        (void)snprintf(to->left_out, sizeof to->left_out, "%s", from->left_out);
+    if (!file || !file->file || !file->directory)
+        return;
+    to->has_disk_file = true;
+    to->file = read_stat(file->file);
+    to->directory = read_stat(file->directory);
+}
+
+/* --- Stopping --- */
+
+void dc_ex_stop(struct dc_view *v, const struct dc_agent_pod *agent, const char *id,
+                int64_t generation, bool is_deleted, struct dc_outcome *out)
+{
+    out->step = DC_EX_STEP_STOP;
+    dc_call_cancel_job((struct dc_job_call){get_agents(v), agent, out}, id, generation,
+                       is_deleted);
+}
+
+bool dc_ex_note_stop(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
+                     struct dc_outcome *out)
+{
+    const struct dc_agent_answer *answer = dc_agent_answer(v);
+    const json_t *server = dc_ex_server(export, memories->turn);
+    struct dc_ex_memory *m = &memories->all[memories->turn];
+    struct dc_agent_pod agent;
+    char id[DC_EX_ID_SIZE];
+
+    if (answer)
+        out->failure = answer->err;
+    if (!answer || !answer->reply)
+        return false;
+    m->generation = memories->generation;
+    m->served = DC_EX_STOPPED;
+    m->outdated = false;
+    m->silent_s = 0;
+    m->digest[0] = '\0';
+    if (memories->by_worker || !dc_agent_pod_on(v, dc_json_str(server, "bundle"),
+                                                dc_json_text_or_empty(server, "node"), &agent))
+        return false;
+    out->step = DC_EX_STEP_NONE; /* Ignore the response. */
+    dc_call_release_job((struct dc_job_call){get_agents(v), &agent, out},
+                        dc_ex_volume_id(export, memories->turn, id));
+    return true;
+}

@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/reader/cleanup.c - two reconcilers that clean up after exports, which have no
+ * finalizer.
+ *
+ * When an export is deleted, the leftover reconciler stops its jobs on the agents and deletes
+ * its worker pods. The orphan reconciler asks each agent for jobs whose export was deleted or
+ * moved while the agent or the controller was down.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "decant/log.h"
+#include "exports/bucket_layout.h"
+#include "exports/reader/volume.h"
+#include "runtime/process/runtime.h"
+#include "runtime/storage/destroy.h"
+#include "shared/agent_client/job_calls.h"
+
+/*
+ * Each agent is checked for orphans when it becomes ready and then at this interval, in case a
+ * stop request was lost.
+ */
+#define SEARCH_MS (3600 * 1000u)
+/* After this many failed attempts, a call is left to the next orphan search. */
+#define TRIES_MAX 8
+
+struct state {
+    /*
+     * The jobs to stop, as {"bundle", "node", "id", "generation", "deleted"}. NULL until they
+     * are listed.
+     */
+    json_t *unwanted;
+    unsigned tries;     /* Failed attempts of the current call. */
+    uint64_t search_ms; /* When the next orphan search is due. */
+    uint64_t turn_ms;
+};
+
+static void clear_state(void *context, void *state)
+{
+    (void)context;
+    json_decref(((struct state *)state)->unwanted);
+}
+
+/* Returns true if the last call failed and will be retried after a delay. */
+static bool repeats_call(const struct dc_view *v, struct state *s, struct dc_outcome *out)
+{
+    const struct dc_agent_answer *answer = dc_agent_answer(v);
+
+    if (v->step == DC_EX_STEP_NONE)
+        return false;
+    if (answer && !answer->reply && dc_err_retryable(answer->err.kind) &&
+        ++s->tries < TRIES_MAX) {
+        out->failure = answer->err;
+        return true;
+    }
+    s->tries = 0;
+    if (v->step == DC_EX_STEP_STOP)
+        (void)json_array_remove(s->unwanted, 0);
+    return false;
+}
+
+/*
+ * Stops the next unwanted job, or returns false if there is none. Unready agents are skipped;
+ * the orphan search covers them when they return.
+ */
+static bool stop_next(struct dc_view *v, struct state *s, struct dc_outcome *out)
+{
+    struct dc_agent_pod agent;
+
+    for (const json_t *next; (next = json_array_get(s->unwanted, 0));
+         (void)json_array_remove(s->unwanted, 0))
+        if (dc_agent_pod_on(v, dc_json_str(next, "bundle"), dc_json_text_or_empty(next, "node"),
+                            &agent)) {
+            dc_ex_stop(v, &agent, dc_json_text_or_empty(next, "id"),
+                       dc_json_int(next, "generation"), dc_json_bool(next, "deleted"), out);
+            return true;
+        }
+    return false;
+}
+
+/* Queues a job to stop. If out of memory, the next orphan search finds it again. */
+static void add_unwanted(struct state *s, const char *bundle, const char *node, const char *id,
+                         int64_t generation, bool is_deleted)
+{
+    (void)json_array_append_new(
+        s->unwanted, json_pack("{ss* ss ss sI sb}", "bundle", bundle, "node", node, "id", id,
+                               "generation", (json_int_t)generation, "deleted", is_deleted));
+}
+
+/* --- Leftovers --- */
+
+/*
+ * Returns the UID of the export that a worker's pod, PVC or PV belongs to, or NULL. The
+ * namespace is checked because a labelled PV may belong to another Decant installation.
+ */
+static const char *get_export_uid(const struct dc_runtime_config *config, const json_t *object)
+{
+    const char *ns = dc_json_str(object, "metadata.namespace");
+
+    if (!ns)
+        ns = dc_json_str(object, "spec.claimRef.namespace");
+    return !ns || strcmp(ns, config->volumes_ns) == 0
+               ? dc_json_label(object, DC_LABEL_EXPORT_UID)
+               : NULL;
+}
+
+static void name_export(const struct dc_runtime_config *config, const json_t *object,
+                        struct dc_keys *ret)
+{
+    dc_keys_add(ret, NULL, get_export_uid(config, object));
+}
+
+/* The kinds of a worker's objects, in deletion order. */
+static const struct dc_owned workers[] = {
+    {DC_KUBE_POD, name_export}, {DC_KUBE_PVC, name_export}, {DC_KUBE_PV, name_export}};
+
+/* Returns false if all worker objects are gone or being deleted. */
+static bool delete_workers(struct dc_view *v, struct dc_outcome *out)
+{
+    for (size_t k = 0; k < DC_LEN(workers) && out->n_requests == 0; k++) {
+        const enum dc_kube_kind kind = workers[k].kind;
+        const json_t *object;
+        size_t i;
+
+        json_array_foreach (dc_view_labelled(v, kind,
+                                             kind == DC_KUBE_PV ? NULL : v->config->volumes_ns,
+                                             DC_LABEL_EXPORT_UID, v->key),
+                            i, object)
+            if (get_export_uid(v->config, object) && !dc_json_is_deleting(object))
+                dc_destroy(out, kind, object, dc_working_copy(v, v->key));
+    }
+    return out->n_requests > 0;
+}
+
+static void list_servers(const json_t *export, struct state *s)
+{
+    const json_t *server;
+    char id[DC_EX_ID_SIZE];
+    size_t i;
+
+    s->unwanted = json_array();
+    json_array_foreach (dc_json_at(export, "status.servers"), i, server)
+        if (dc_json_text_or_empty(server, "node")[0] && !dc_json_str(server, "worker"))
+            add_unwanted(s, dc_json_str(server, "bundle"), dc_json_str(server, "node"),
+                         dc_ex_volume_id(export, (unsigned)i, id),
+                         dc_json_int(server, "generation"), true);
+}
+
+static void reconcile_leftovers(struct dc_view *v, const json_t *export, void *state,
+                                struct dc_outcome *out)
+{
+    struct state *s = state;
+
+    if (export && !dc_json_is_deleting(export)) {
+        out->finished = true;
+        return;
+    }
+    if (!s->unwanted)
+        list_servers(export ? export : v->gone, s);
+    if (!repeats_call(v, s, out) && !delete_workers(v, out) && !stop_next(v, s, out))
+        out->forget = !export;
+}
+
+const struct dc_reconciler dc_ex_leftover_reconciler = {
+    .kind = DC_KUBE_VOLUMEEXPORT,
+    .outlives = true,
+    .owned = workers,
+    .n_owned = DC_LEN(workers),
+    .log_key = "export",
+    .state_size = sizeof(struct state),
+    .clear = clear_state,
+    .reconcile = reconcile_leftovers,
+};
+
+/* --- Orphans --- */
+
+/* Finds the live export for an ID of the form "UID" or "UID.VOLUME-INDEX". */
+static const json_t *find_export(struct dc_view *v, const char *id)
+{
+    char uid[DC_UID_SIZE];
+
+    (void)snprintf(uid, sizeof uid, "%.*s", (int)strcspn(id, "."), id);
+    const json_t *export = dc_view_by_uid(v, DC_KUBE_VOLUMEEXPORT, uid);
+    return export && !dc_json_is_deleting(export) ? export : NULL;
+}
+
+static bool is_wanted(struct dc_view *v, const char *node, const char *id)
+{
+    const size_t len = strcspn(id, ".");
+    const json_t *export = find_export(v, id);
+    const json_t *server =
+        dc_ex_server(export, id[len] ? (unsigned)strtoul(id + len + 1, NULL, 10) : 0);
+
+    return export && dc_json_text_is(server, "node", node) && !dc_json_str(server, "worker");
+}
+
+static void list_orphans(struct dc_view *v, const struct dc_agent_pod *agent, struct state *s)
+{
+    const Decant__V1alpha1__ListFillsResponse *list = dc_get_listed_jobs(v);
+    const char *node = agent->node;
+    char bundle[DC_BUNDLE_SIZE];
+
+    json_decref(s->unwanted);
+    s->unwanted = json_array();
+    s->search_ms = v->now_ms + SEARCH_MS;
+    for (size_t i = 0; list && i < list->n_fills; i++) {
+        const Decant__V1alpha1__FillStatus *fill = list->fills[i];
+        const char *export = dc_get_export_of_job(fill->fill_id);
+
+        if (!export || fill->phase == DECANT__V1ALPHA1__FILL_PHASE__SUCCEEDED ||
+            fill->phase == DECANT__V1ALPHA1__FILL_PHASE__FAILED || is_wanted(v, node, export))
+            continue;
+        dc_log(DC_LOG_INFO, "exports", "ending an orphaned export", {"export", export},
+               {"node", node});
+        add_unwanted(s, dc_pod_bundle(agent->pod, bundle), node, fill->fill_id,
+                     fill->generation, !find_export(v, export));
+    }
+}
+
+static void reconcile_orphans(struct dc_view *v, const json_t *pod, void *state,
+                              struct dc_outcome *out)
+{
+    const struct dc_ex_context *c = v->context;
+    struct state *s = state;
+    struct dc_agent_pod agent;
+
+    if (!dc_agent_pod_ready(pod, &agent) || !dc_is_agent(v, pod) || repeats_call(v, s, out))
+        return;
+    if (v->step == DC_EX_STEP_LIST)
+        list_orphans(v, &agent, s);
+    if (stop_next(v, s, out) || v->now_ms < s->search_ms)
+        return; /* No timer is needed: the runtime resyncs several times an hour. */
+    if (!dc_agents_take_turn(c->agents, v, &s->turn_ms, out))
+        return;
+    out->step = DC_EX_STEP_LIST;
+    dc_call_list_jobs((struct dc_job_call){c->agents, &agent, out});
+}
+
+const struct dc_reconciler dc_ex_orphan_reconciler = {
+    .kind = DC_KUBE_POD,
+    .selects = dc_may_be_ready_agent,
+    .log_key = "pod",
+    .state_size = sizeof(struct state),
+    .clear = clear_state,
+    .reconcile = reconcile_orphans,
+};

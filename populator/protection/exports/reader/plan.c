@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/reader/plan.c - decides when to attach a volume to an agent or worker pod, and when
+ * to release it.
+ */
+#include "exports/reader/plan.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#define ATTACH_S 1   /* The polling interval while an agent attaches the volume. */
+#define COPY_S   600 /* How often to check whether a snapshot copy has stalled. */
+
+void dc_ex_plan_report(struct dc_ex_plan *p, enum dc_ex_phase phase, const char *reason,
+                       const char *fmt, ...)
+{
+    va_list ap;
+
+    p->phase = phase;
+    p->reason = reason;
+    va_start(ap, fmt);
+    (void)vsnprintf(p->message, sizeof p->message, fmt, ap);
+    va_end(ap);
+}
+
+void dc_ex_plan_begin(const struct dc_ex_observed *o, struct dc_ex_plan *ret)
+{
+    *ret = (struct dc_ex_plan){
+        .node = o->node, .generation = o->generation, .wake_s = DC_EX_NEVER};
+    dc_ex_plan_report(ret, DC_EX_PENDING, "Starting", "the volume is being attached");
+}
+
+bool dc_ex_waits_for_retry(const struct dc_ex_observed *o, struct dc_ex_plan *p)
+{
+    if (!o->failure[0] || o->now_s >= o->retry_s)
+        return false;
+    dc_ex_plan_report(p, DC_EX_PENDING, o->failure, "%s", o->failure_text);
+    p->wake_s = o->retry_s;
+    return true;
+}
+
+/* --- Releasing the volume --- */
+
+void dc_ex_plan_release(const struct dc_ex_observed *o, struct dc_ex_plan *p)
+{
+    if (o->worker.wanted) {
+        p->node = "";
+        if (o->worker.removable)
+            p->action = DC_EX_REMOVE_WORKER;
+        return;
+    }
+    if (!o->node[0])
+        return;
+    if (o->served == DC_EX_STOPPED || o->node_gone)
+        p->node = "";
+    else if (o->agent_ready)
+        p->action = DC_EX_STOP;
+}
+
+void dc_ex_plan_end(const struct dc_ex_observed *o, int64_t delete_s, struct dc_ex_plan *p)
+{
+    dc_ex_plan_release(o, p);
+    p->wake_s = delete_s;
+    if (o->now_s >= delete_s && p->action == DC_EX_REST)
+        p->action = DC_EX_DELETE;
+}
+
+/* --- The PVC --- */
+
+static void copy_snapshot(const struct dc_ex_observed *o, struct dc_ex_plan *p)
+{
+    if (!o->exists && o->obstacle[0]) {
+        dc_ex_plan_report(p, DC_EX_PENDING, o->obstacle, "%s", o->obstacle_text);
+        return;
+    }
+    if (!o->exists && dc_ex_waits_for_retry(o, p))
+        return;
+    if (o->copy_has_failed)
+        dc_ex_plan_report(p, DC_EX_PENDING, "CopyFailed",
+                          "PVC %s cannot be populated from %s: %s", o->claim, o->snapshot,
+                          o->copy_trouble);
+    else if (o->copy_is_late)
+        dc_ex_plan_report(
+            p, DC_EX_PENDING, "CopyStalled",
+            "PVC %s has waited for the data of %s for hours: see kubectl describe pvc %s",
+            o->claim, o->snapshot, o->claim);
+    else if (o->copy_trouble[0])
+        dc_ex_plan_report(p, DC_EX_PENDING, "Copying",
+                          "PVC %s is waiting for the data of %s: %s", o->claim, o->snapshot,
+                          o->copy_trouble);
+    else
+        dc_ex_plan_report(p, DC_EX_PENDING, "Copying",
+                          "PVC %s is being populated from %s; it is deleted with the export",
+                          o->claim, o->snapshot);
+    p->wake_s = o->now_s + COPY_S;
+    if (!o->exists)
+        p->action = DC_EX_COPY;
+}
+
+bool dc_ex_waits_for_claim(const struct dc_ex_observed *o, struct dc_ex_plan *p)
+{
+    if (o->snapshot[0] && !o->bound)
+        copy_snapshot(o, p);
+    else if (!o->exists)
+        dc_ex_plan_report(p, DC_EX_PENDING, "SourceNotFound",
+                          "waiting for PVC %s, which does not exist", o->claim);
+    else if (!o->bound)
+        dc_ex_plan_report(p, DC_EX_PENDING, "SourceNotBound", "waiting for PVC %s to be bound",
+                          o->claim);
+    else if (o->unsupported[0])
+        dc_ex_plan_report(p, DC_EX_PENDING, "Unsupported", "PVC %s cannot be exported: %s",
+                          o->claim, o->unsupported);
+    else if (o->user[0])
+        dc_ex_plan_report(p, DC_EX_PENDING, "SourceInUse",
+                          "waiting until no pod uses PVC %s: pod %s may write to it", o->claim,
+                          o->user);
+    else
+        return false;
+    dc_ex_plan_release(o, p);
+    return true;
+}
+
+/* --- Agents --- */
+
+static void choose_agent(const struct dc_ex_observed *o, struct dc_ex_plan *p)
+{
+    if (dc_ex_waits_for_retry(o, p))
+        return;
+    if (!o->choice[0]) {
+        dc_ex_plan_report(p, DC_EX_PENDING, "NoAgent",
+                          "no decant-node agent is ready on a node that reaches the volume of "
+                          "PVC %s: check %s",
+                          o->claim, o->agents);
+        return;
+    }
+    p->node = o->choice;
+    p->generation = o->generation + 1;
+    p->action = DC_EX_START;
+}
+
+static bool keep_attached(const struct dc_ex_observed *o, int64_t poll_s, struct dc_ex_plan *p)
+{
+    const bool readable = o->served == DC_EX_READABLE;
+
+    if (o->served == DC_EX_STOPPED || o->node_gone) {
+        p->node = "";
+        return false;
+    }
+    if (!o->agent_ready) {
+        dc_ex_plan_report(p, DC_EX_PENDING, "AgentLost",
+                          "waiting for the decant-node agent on node %s, which is not ready",
+                          o->node);
+        return false;
+    }
+    if (o->outdated) {
+        p->action = DC_EX_STOP;
+        return false;
+    }
+    if (o->silence) {
+        dc_ex_plan_report(p, DC_EX_PENDING, "AgentUnreachable",
+                          "the decant-node agent on node %s does not respond: %s", o->node,
+                          o->silence);
+        p->action = DC_EX_START;
+        return false;
+    }
+    /* After a controller restart, the agent may already be serving the volume. */
+    p->unknown = o->served == DC_EX_UNKNOWN;
+    p->wake_s = o->asked_s + (readable ? poll_s : ATTACH_S);
+    if (p->unknown || o->now_s >= p->wake_s ||
+        o->now_s < o->asked_s /* The clock was set back. */)
+        p->action = DC_EX_START;
+    return readable;
+}
+
+/* --- Worker pods --- */
+
+/*
+ * Returns true if the export needs a new generation. A lost pod is replaced within the same
+ * generation, unless it was lost before this controller started, when nothing was watching for
+ * writers.
+ */
+static bool ends_generation(const struct dc_ex_observed *o)
+{
+    return o->node[0] && (o->outdated || o->served == DC_EX_STOPPED ||
+                          (o->served == DC_EX_UNKNOWN && o->worker.state != DC_WORKER_RUNS));
+}
+
+static bool run_worker(const struct dc_ex_observed *o, int64_t poll_s, struct dc_ex_plan *p)
+{
+    const struct dc_ex_worker *w = &o->worker;
+    const int64_t generation = o->node[0] ? o->generation : o->generation + 1;
+    bool readable = false;
+
+    if (w->stale) {
+        dc_ex_plan_release(o, p);
+    } else if (ends_generation(o)) {
+        p->node = "";
+    } else if (w->state == DC_WORKER_NONE) {
+        if (w->awaits_clone)
+            dc_ex_plan_report(
+                p, DC_EX_PENDING, "Starting",
+                "waiting for the CSI driver to create a temporary clone of PVC %s", o->claim);
+        if (!dc_ex_waits_for_retry(o, p))
+            p->action = DC_EX_CREATE_WORKER;
+    } else if (w->going) {
+        if (!dc_ex_waits_for_retry(o, p))
+            dc_ex_plan_report(p, DC_EX_PENDING, "Starting",
+                              "waiting for the previous worker pod to terminate");
+    } else if (w->generation != generation || w->outdated || w->state == DC_WORKER_ENDED) {
+        (void)dc_ex_waits_for_retry(o, p); /* Keep reporting the last failure. */
+        p->action = DC_EX_REPLACE_POD;
+    } else if (w->state == DC_WORKER_WAITS) {
+        if (w->reason[0])
+            dc_ex_plan_report(p, DC_EX_PENDING, w->reason, "the worker pod does not start: %s",
+                              w->message);
+    } else if (o->node[0]) {
+        readable = keep_attached(o, poll_s, p);
+        p->node = w->node;
+    } else {
+        p->node = w->node;
+        p->generation = generation;
+        p->action = DC_EX_START;
+    }
+    return readable;
+}
+
+bool dc_ex_plan_attach(const struct dc_ex_observed *o, int64_t poll_s, struct dc_ex_plan *p)
+{
+    if (o->worker.wanted)
+        return run_worker(o, poll_s, p);
+    if (o->node[0])
+        return keep_attached(o, poll_s, p);
+    choose_agent(o, p);
+    return false;
+}

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/reader/snapshot_copy.c - exports a VolumeSnapshot through a temporary PVC that the
+ * export owns.
+ *
+ * When the VolumeSnapshot is ready, a Clone and then the PVC are created, and the PVC is
+ * populated immediately. A WorkloadSnapshot provides a VolumeSnapshot and a PVC spec for each
+ * volume.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/num.h"
+#include "exports/bucket_layout.h"
+#include "exports/reader/volume.h"
+#include "runtime/storage/new_claim.h"
+#include "runtime/storage/storage_class.h"
+#include "shared/volumes/class_traits.h"
+
+/* --- The source snapshot --- */
+
+/*
+ * Records why the snapshot cannot be exported, unless `volume` is NULL. Always returns false.
+ */
+__attribute__((format(printf, 3, 4))) static bool note_obstacle(struct dc_ex_volume *volume,
+                                                                const char *reason,
+                                                                const char *fmt, ...)
+{
+    va_list ap;
+
+    if (!volume)
+        return false;
+    volume->observed.obstacle = reason;
+    va_start(ap, fmt);
+    (void)vsnprintf(volume->obstacle, sizeof volume->obstacle, fmt, ap);
+    va_end(ap);
+    return false;
+}
+
+static bool can_export(const json_t *export, const json_t *snapshot,
+                       struct dc_ex_volume *volume)
+{
+    const char *uid = dc_json_str(export, "status.sourceUID");
+    const json_t *ready =
+        dc_json_find(dc_json_at(snapshot, "status.conditions"), "type", "Ready");
+
+    if (!snapshot)
+        return note_obstacle(volume, "SourceNotFound",
+                             "waiting for WorkloadSnapshot %s, which does not exist",
+                             dc_ex_source_name(export));
+    if (uid && !dc_json_text_is(snapshot, "metadata.uid", uid))
+        return note_obstacle(
+            volume, "SourceNotFound",
+            "the WorkloadSnapshot was replaced by another one; create another export");
+    if (dc_json_str(snapshot, "spec.schedule"))
+        return note_obstacle(
+            volume, "Unsupported",
+            "the WorkloadSnapshot is a schedule: export one of the snapshots that it takes, "
+            "or all of them to a bucket, with spec.destination");
+    return dc_json_bool(snapshot, "status.readyToUse") ||
+           note_obstacle(volume, "SourceNotReady",
+                         "waiting for the WorkloadSnapshot to be ready to use: %s",
+                         dc_json_text_or_empty(ready, "message"));
+}
+
+static const json_t *get_source(struct dc_view *v, enum dc_kube_kind kind, const json_t *export)
+{
+    return dc_view_get(v, kind, dc_namespace(export), dc_ex_source_name(export));
+}
+
+const json_t *dc_ex_find_workload(struct dc_view *v, const json_t *export)
+{
+    const json_t *snapshot =
+        dc_ex_is_of_workload(export) ? get_source(v, DC_KUBE_WORKLOADSNAPSHOT, export) : NULL;
+
+    return can_export(export, snapshot, NULL) ? snapshot : NULL;
+}
+
+static bool observe_workload(const struct dc_ex_export *x, struct dc_ex_volume *volume)
+{
+    const json_t *recorded =
+        dc_json_find(dc_json_at(x->snapshot, "status.volumes"), "claimName", volume->name);
+
+    if (!can_export(x->object, get_source(x->view, DC_KUBE_WORKLOADSNAPSHOT, x->object),
+                    volume))
+        return false;
+    volume->copy.snapshot = dc_json_text_or_empty(recorded, "volumeSnapshotName");
+    volume->copy.size = json_object_get(recorded, "restoreSize");
+    volume->copy.claim = json_object_get(recorded, "claim");
+    return recorded || note_obstacle(volume, "SourceNotFound",
+                                     "the WorkloadSnapshot has no such volume any more");
+}
+
+static bool observe_snapshot(const struct dc_ex_export *x, struct dc_ex_volume *volume)
+{
+    const json_t *snapshot = get_source(x->view, DC_KUBE_SNAPSHOT, x->object);
+    const char *claim =
+        dc_json_text_or_empty(snapshot, "spec.source.persistentVolumeClaimName");
+
+    if (!snapshot)
+        return note_obstacle(volume, "SourceNotFound",
+                             "waiting for VolumeSnapshot %s, which does not exist",
+                             volume->name);
+    if (!dc_json_bool(snapshot, "status.readyToUse"))
+        return note_obstacle(volume, "SourceNotReady",
+                             "waiting for the VolumeSnapshot to be ready to use");
+    volume->copy.snapshot = volume->name;
+    volume->copy.size = dc_json_at(snapshot, "status.restoreSize");
+    volume->copy.claim = dc_view_get(x->view, DC_KUBE_PVC, dc_namespace(snapshot), claim);
+    return volume->copy.claim ||
+           note_obstacle(
+               volume, "Unsupported",
+               "PVC %.253s, from which the snapshot was taken, has been deleted, so the "
+               "volume's settings are unknown: create a PVC from the snapshot, and export that",
+               claim);
+}
+
+void dc_ex_observe_copy(const struct dc_ex_export *x, struct dc_ex_volume *volume)
+{
+    (void)(dc_ex_is_of_workload(x->object) ? observe_workload(x, volume)
+                                           : observe_snapshot(x, volume));
+}
+
+/* --- The temporary PVC --- */
+
+/* Ignores a Population left by an earlier PVC of the same name. */
+void dc_ex_observe_fill(struct dc_view *v, struct dc_ex_volume *volume)
+{
+    const json_t *population =
+        dc_view_get(v, DC_KUBE_POPULATION, dc_namespace(volume->claim), volume->id);
+    const char *message = dc_json_text_or_empty(
+        dc_json_find(dc_json_at(population, "status.conditions"), "type", "Populated"),
+        "message");
+
+    if (!dc_json_find(dc_json_at(population, "metadata.ownerReferences"), "uid",
+                      dc_uid(volume->claim)))
+        return;
+    volume->observed.copy_has_failed = dc_json_text_is(population, "status.phase", "Failed");
+    if (volume->observed.copy_has_failed ||
+        dc_json_text_is(population, "status.lastError", message))
+        volume->observed.copy_trouble = message;
+}
+
+static json_t *make_metadata(const json_t *export, const char *id)
+{
+    return dc_ex_owned_metadata(export, id,
+                                json_pack("{ss ss}", "app.kubernetes.io/managed-by",
+                                          DC_CONTROLLER, DC_LABEL_TEMPORARY, "true"));
+}
+
+static json_t *make_clone(const json_t *export, const struct dc_ex_volume *volume)
+{
+    return json_pack("{ss ss so s{s{ss ss}}}", "apiVersion",
+                     dc_kube_resource(DC_KUBE_CLONE)->api_version, "kind", "Clone", "metadata",
+                     make_metadata(export, volume->id), "spec", "source", "kind",
+                     "VolumeSnapshot", "name", volume->copy.snapshot);
+}
+
+/*
+ * Some drivers lose file metadata when they restore a writable volume, but mount the snapshot
+ * itself for a read-only one.
+ */
+static const char *choose_access_mode(struct dc_view *v, const json_t *source)
+{
+    const json_t *class = dc_class_of(v, source);
+    const bool is_lossy =
+        !dc_json_text_is(source, "spec.volumeMode", "Block") &&
+        dc_restores_lose_metadata(dc_json_text_or_empty(class, "provisioner"), class);
+
+    return is_lossy ? "ReadOnlyMany" : "ReadWriteOnce";
+}
+
+/* Builds a PVC like the snapshot's original, enlarged to restoreSize if necessary. */
+static json_t *make_claim(struct dc_view *v, const json_t *export,
+                          const struct dc_ex_volume *volume)
+{
+    const json_t *source = volume->copy.claim, *size = volume->copy.size;
+    const json_t *requests = dc_json_at(source, "spec.resources.requests");
+    dc_autojson json_t *metadata = make_metadata(export, volume->id);
+    const char *least = json_string_value(size);
+    uint64_t bytes = 0;
+
+    if (!least || !dc_parse_quantity(least, &bytes) ||
+        bytes <= dc_json_quantity(requests, "storage"))
+        size = json_object_get(requests, "storage");
+    if (!dc_json_put(metadata, "annotations", json_pack("{ss}", DC_NOTE_IMMEDIATE, "true")))
+        return NULL;
+    return json_pack("{ss ss sO s{sO* sO* s[s] s{s{sO}} s{ss ss ss} so}}", "apiVersion", "v1",
+                     "kind", "PersistentVolumeClaim", "metadata", metadata, "spec",
+                     "storageClassName", dc_json_at(source, "spec.storageClassName"),
+                     "volumeMode", dc_json_at(source, "spec.volumeMode"), "accessModes",
+                     choose_access_mode(v, source), "resources", "requests", "storage", size,
+                     "dataSourceRef", "apiGroup", DC_KUBE_GROUP, "kind", "Clone", "name",
+                     volume->id, "selector", dc_make_copy_selector());
+}
+
+void dc_ex_copy_snapshot(const struct dc_ex_export *x, const struct dc_ex_volume *volume,
+                         struct dc_outcome *out)
+{
+    out->step = DC_EX_STEP_COPY;
+    if (dc_view_get(x->view, DC_KUBE_CLONE, dc_namespace(x->object), volume->id))
+        dc_create_claim(x->view, volume->copy.claim, make_claim(x->view, x->object, volume),
+                        out);
+    else
+        dc_create(out, DC_KUBE_CLONE, make_clone(x->object, volume));
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/reader/stall_reports.c - reports an attempt that is running, but makes no progress.
+ * Pure.
+ */
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text/text_list.h"
+#include "exports/reader/volume.h"
+
+#define SLOW_ATTACH_S 120
+
+/*
+ * A retry can take minutes to hit one of these errors again, so its start is no sign of
+ * recovery.
+ */
+static const char *const outages[] = {"DestinationUnreachable", "DeviceError", "Timeout",
+                                      "Unavailable"};
+
+static void explain_attach(struct dc_ex_volume *volume)
+{
+    const int64_t since_s = volume->memory->attaching_s;
+    struct dc_ex_plan *plan = &volume->plan;
+
+    if (since_s == 0 || volume->observed.now_s - since_s < SLOW_ATTACH_S)
+        return;
+    volume->delay = DC_EX_SLOW_ATTACH;
+    dc_ex_plan_report(plan, plan->phase, plan->reason,
+                      "the volume of PVC %s is still not attached to node %s after %d minutes; "
+                      "check the CSI driver's node plugin on that node",
+                      volume->observed.claim, plan->node, SLOW_ATTACH_S / 60);
+}
+
+void dc_ex_explain_delays(struct dc_ex_export *x)
+{
+    /*
+     * Pushes stay Running, because a schedule abandons a backup sooner if it is Pending with an
+     * error.
+     */
+    const enum dc_ex_phase retrying =
+        dc_ex_destination(x->object) ? DC_EX_RUNNING : DC_EX_PENDING;
+
+    for (struct dc_ex_volume *volume = x->volumes; volume < x->volumes + x->n; volume++) {
+        const struct dc_ex_observed *o = &volume->observed;
+        struct dc_ex_plan *plan = &volume->plan;
+        const bool starts = strcmp(plan->reason, "Starting") == 0;
+        const bool has_outage = dc_texts_have(outages, DC_LEN(outages), o->failure);
+
+        if (has_outage && (starts || strcmp(plan->reason, "Pushing") == 0))
+            dc_ex_plan_report(plan, retrying, o->failure, "%s", o->failure_text);
+        else if (starts && o->served == DC_EX_STARTING && plan->node[0])
+            explain_attach(volume);
+        if (has_outage && strcmp(plan->reason, o->failure) == 0)
+            volume->delay = DC_EX_RETRYING;
+    }
+}

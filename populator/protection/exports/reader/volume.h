@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/reader/volume.h - the per-volume state and steps that downloads and pushes share.
+ *
+ * A WorkloadSnapshot's volumes are read once, and then kept in the export's status in the same
+ * order. Each volume has its own plan. A reconcile carries out one volume's action, in
+ * round-robin order.
+ */
+#pragma once
+#include "base/crypto/digest.h"
+#include "base/volume/volume_content.h"
+#include "exports/bucket_layout.h"
+#include "exports/reader/plan.h"
+#include "shared/agent_client/agent_bundles.h"
+
+/* --- State kept between reconciles --- */
+
+/* One volume's state that is not stored in the API server. */
+struct dc_ex_memory {
+    enum dc_ex_served served; /* The agent's state for `generation`. */
+    int64_t generation, asked_s;
+    int64_t used; /* The generation during which a pod used the PVC. */
+    bool outdated;
+    bool refused;      /* The CSI driver refused the node agent. */
+    bool released;     /* The agent is version 0.1 and lacks StartExport. */
+    int64_t silent_s;  /* Since when calls to the agent have been failing, or 0. */
+    char silence[256]; /* The last error, once calls have been failing for a while. */
+    char failed_node[DC_LABEL_SIZE]; /* The next attempt avoids this node. */
+    char node[DC_LABEL_SIZE];        /* The node of the last attempt. */
+    bool has_stored; /* An attempt has sent data, which only the same node can resume. */
+    /* Since when the agent has been attaching the volume, or 0. */
+    int64_t attaching_s;
+
+    uint64_t size;                    /* Valid once the volume is readable. */
+    bool tree;                        /* The volume contains files rather than a disk image. */
+    char digest[DC_DIGEST_TEXT];      /* "" until it is computed. */
+    struct dc_volume_content content; /* Valid once the volume is readable or uploaded. */
+
+    struct dc_ex_transfer {
+        uint64_t read_bytes, stored_bytes, resumed_bytes;
+        bool verifies;
+        char version[256]; /* The version ID of the object or index, or "". */
+        int64_t done_s;    /* When the upload finished, or 0. */
+    } transfer;
+
+    struct dc_ex_failure failure;
+};
+
+/*
+ * The in-memory state of all volumes. It must be the first member of a download's or push's
+ * state.
+ */
+struct dc_ex_memories {
+    struct dc_ex_memory *all; /* Owned. */
+    unsigned n;
+    /* The volume, generation and reader of the last action. */
+    unsigned turn;
+    int64_t generation;
+    bool by_worker;
+};
+
+/* --- State during one reconcile --- */
+
+/* One exported volume. API objects are borrowed from the view. */
+struct dc_ex_volume {
+    const char *name; /* The user-visible name, or "" until the WorkloadSnapshot is ready. */
+    char id[DC_EX_ID_SIZE];
+    struct dc_ex_memory *memory;
+    struct dc_ex_observed observed;
+    struct dc_ex_plan plan;
+    enum { DC_EX_NO_DELAY, DC_EX_SLOW_ATTACH, DC_EX_RETRYING } delay;
+
+    const json_t *claim, *volume;
+    const char *bundle;        /* The agent's bundle (the CSI driver that embeds it), or "". */
+    struct dc_agent_pod agent; /* The agent on observed.node or the worker pod, if ready. */
+    struct {
+        const json_t *pod, *claim, *volume;
+        struct dc_worker_report report;
+    } worker;
+    struct {
+        const char *snapshot;       /* The VolumeSnapshot's name. */
+        const json_t *size, *claim; /* Its restoreSize, and its original PVC. */
+    } copy;                         /* Set while the temporary PVC has yet to be created. */
+    char unsupported[256], snapshot[300], obstacle[DC_EX_TEXT_SIZE];
+};
+
+struct dc_ex_export {
+    struct dc_view *view;
+    const json_t *object;
+    const json_t *snapshot; /* The source WorkloadSnapshot if it can be exported, or NULL. */
+    struct dc_ex_memories *memories;
+    struct dc_ex_volume *volumes; /* Owned. */
+    unsigned n;                   /* At least 1. */
+};
+
+/* Observes all volumes of an export. Returns false and sets out->failure if out of memory. */
+bool dc_ex_observe(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
+                   struct dc_ex_export *ret, struct dc_outcome *out);
+void dc_ex_export_done(struct dc_ex_export *x);
+/*
+ * Returns true if some volume's state is unknown, so that the status must not be updated yet.
+ */
+bool dc_ex_is_unknown(const struct dc_ex_export *x);
+/*
+ * Returns the next volume that has an action, preferring those whose state is unknown. If there
+ * is none, sets a timer and returns NULL.
+ */
+struct dc_ex_volume *dc_ex_take_turn(struct dc_ex_export *x, struct dc_outcome *out);
+/* Carries out the actions that downloads and pushes share, except DC_EX_START. */
+void dc_ex_act(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+               struct dc_outcome *out);
+/* Handles the response to dc_ex_act(). Returns true if `out` is complete. */
+bool dc_ex_note_step(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
+                     struct dc_outcome *out);
+
+/* Returns the source WorkloadSnapshot, or NULL if there is none that can be exported. */
+const json_t *dc_ex_find_workload(struct dc_view *v, const json_t *export);
+/*
+ * Finds the snapshot for a temporary PVC that does not exist yet, or the reason why it cannot
+ * be created.
+ */
+void dc_ex_observe_copy(const struct dc_ex_export *x, struct dc_ex_volume *volume);
+/* Finds out why a temporary PVC is not bound yet. */
+void dc_ex_observe_fill(struct dc_view *v, struct dc_ex_volume *volume);
+void dc_ex_copy_snapshot(const struct dc_ex_export *x, const struct dc_ex_volume *volume,
+                         struct dc_outcome *out);
+
+/*
+ * Observes the worker pod; call after observing the PVC and the status. The volume stays with
+ * the worker while any of its objects exists.
+ */
+void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume);
+void dc_ex_create_worker(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+                         struct dc_outcome *out);
+/* Carries out DC_EX_REPLACE_POD and DC_EX_REMOVE_WORKER. */
+void dc_ex_delete_worker(struct dc_view *v, struct dc_ex_volume *volume,
+                         struct dc_outcome *out);
+
+/*
+ * Sends StartExport. The caller sets the request's action, and this function fills in the rest.
+ */
+void dc_ex_start(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+                 Decant__V1alpha1__StartExportRequest *request, struct dc_outcome *out);
+/*
+ * Handles the parts of a StartExport response that downloads and pushes share. *ret borrows
+ * from the view. Returns false if the call failed.
+ */
+bool dc_ex_note_start(const struct dc_view *v, struct dc_ex_memories *memories, bool serves,
+                      Decant__V1alpha1__ExportStatus *ret, struct dc_outcome *out);
+void dc_ex_note_content(struct dc_ex_memory *m, const Decant__V1alpha1__ExportStatus *status);
+void dc_ex_stop(struct dc_view *v, const struct dc_agent_pod *agent, const char *id,
+                int64_t generation, bool is_deleted, struct dc_outcome *out);
+/*
+ * Handles the response to dc_ex_stop(). Returns true if it added a call that releases the
+ * agent's record of the job.
+ */
+bool dc_ex_note_stop(struct dc_view *v, const json_t *export, struct dc_ex_memories *memories,
+                     struct dc_outcome *out);
+
+/* Updates the reason and message of volumes that are making no progress. */
+void dc_ex_explain_delays(struct dc_ex_export *x);
+
+/*
+ * Returns the volume whose state represents the export: the first delayed one, else the first
+ * pending one, else the first that is not ready, else the first.
+ */
+const struct dc_ex_volume *dc_ex_speaker(const struct dc_ex_export *x);
+/*
+ * Builds the status from the plans of all volumes. Takes ownership of `own`, which has the
+ * fields specific to a download or push.
+ */
+void dc_ex_report(const struct dc_ex_export *x, int64_t expires_s, json_t *own,
+                  struct dc_outcome *out);

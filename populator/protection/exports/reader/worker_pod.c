@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * exports/reader/worker_pod.c - manages the worker pod that reads a volume when no node agent
+ * can.
+ *
+ * The pod runs in Decant's namespace, where users cannot read its TLS key. It therefore needs a
+ * second PV for the same storage, a PVC there and a certificate, which are created in that
+ * order and deleted in reverse. They are named after the volume's ID and labelled with
+ * DC_LABEL_EXPORT_UID. The second PV has the Retain policy, so deleting it never affects the
+ * data.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "exports/bucket_layout.h"
+#include "exports/reader/volume.h"
+#include "plan/plan.h"
+#include "runtime/process/runtime.h"
+#include "runtime/storage/destroy.h"
+#include "runtime/storage/drivers.h"
+#include "runtime/storage/new_claim.h"
+#include "shared/volumes/clone_source_pvc.h"
+#include "shared/volumes/device_clone.h"
+#include "shared/volumes/new_pv_binding.h"
+#include "shared/volumes/unreachable_volumes.h"
+#include "shared/worker_pod/worker_launch.h"
+
+/* How often to check whether cloning a block device has timed out. */
+#define CLONE_MS 5000u
+
+/* Returns the export generation for a new pod. */
+static int64_t next_generation(const struct dc_ex_observed *o)
+{
+    return o->node[0] ? o->generation : o->generation + 1;
+}
+
+/* --- Observing --- */
+
+/*
+ * Returns true if the pod's certificate may expire soon. It is no older than the worker's PVC,
+ * and is deleted with it.
+ */
+static bool is_old(const struct dc_view *v, const json_t *claim)
+{
+    return dc_ex_now(v) - dc_time_s(claim, "metadata.creationTimestamp") >
+           (int64_t)(v->config->lifetimes.leaf_s * 3 / 4);
+}
+
+/*
+ * The clone was lost with its node, or the PVC may have been written since the clone was
+ * served.
+ */
+static bool is_clone_outdated(struct dc_view *v, const struct dc_ex_volume *volume)
+{
+    const struct dc_ex_observed *o = &volume->observed;
+    const json_t *clone = dc_device_clone_find(v, volume->worker.claim);
+    const bool unwatched =
+        o->served == DC_EX_UNKNOWN && dc_worker_state_of(volume->worker.pod) != DC_WORKER_RUNS;
+
+    if (dc_volume_stranded(v, dc_new_volume_find(v, clone)))
+        return true;
+    return clone && dc_worker_generation(clone) <= o->generation && (o->outdated || unwatched);
+}
+
+static bool is_stale(struct dc_view *v, const struct dc_ex_volume *volume)
+{
+    const json_t *claim = volume->worker.claim, *second = volume->worker.volume;
+    const char *of = dc_json_annotation(second, DC_NOTE_SECOND_VOLUME_OF);
+
+    if (second &&
+        (dc_json_is_deleting(second) || dc_json_text_is(second, "status.phase", "Released") ||
+         !dc_json_text_is(volume->volume, "metadata.name", of ? of : "")))
+        return true;
+    if (!claim)
+        return volume->worker.pod || volume->observed.node[0];
+    return dc_json_is_deleting(claim) || dc_json_text_is(claim, "status.phase", "Lost") ||
+           is_old(v, claim) || is_clone_outdated(v, volume);
+}
+
+static void observe_pod(struct dc_view *v, struct dc_ex_volume *volume)
+{
+    const json_t *pod = volume->worker.pod;
+    struct dc_ex_worker *w = &volume->observed.worker;
+    struct dc_worker_report *report = &volume->worker.report;
+
+    dc_inspect_worker(v, pod, dc_worker_template(v), report);
+    w->state = report->state;
+    w->outdated = report->outdated;
+    w->reason = report->reason;
+    w->message = report->message;
+    w->going = dc_json_is_deleting(pod);
+    w->generation = dc_worker_generation(pod);
+    w->node = dc_json_text_or_empty(pod, "spec.nodeName");
+    volume->observed.agent_ready = dc_worker_pod_runs(pod, &volume->agent);
+}
+
+void dc_ex_observe_worker(struct dc_view *v, struct dc_ex_volume *volume)
+{
+    struct dc_ex_worker *w = &volume->observed.worker;
+    char second[sizeof DC_SECOND_VOLUME_PREFIX + DC_EX_ID_SIZE];
+
+    (void)snprintf(second, sizeof second, DC_SECOND_VOLUME_PREFIX "%s", volume->id);
+    volume->worker.pod = dc_view_get(v, DC_KUBE_POD, v->config->volumes_ns, volume->id);
+    volume->worker.claim = dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns, volume->id);
+    volume->worker.volume = dc_view_get(v, DC_KUBE_PV, NULL, second);
+    const json_t *const all[] = {volume->worker.pod, volume->worker.claim,
+                                 volume->worker.volume};
+
+    w->node = w->reason = w->message = "";
+    for (size_t i = 0; i < DC_LEN(all); i++) {
+        w->wanted = w->wanted || all[i];
+        w->remains = w->remains || all[i];
+        w->removable = w->removable || (all[i] && !dc_json_is_deleting(all[i]));
+    }
+    w->stale = w->wanted && is_stale(v, volume);
+    const json_t *clone = dc_device_clone_find(v, volume->worker.claim);
+
+    w->awaits_clone = clone && !dc_json_text_is(clone, "status.phase", "Bound");
+    if (volume->worker.pod)
+        observe_pod(v, volume);
+}
+
+/* --- Creating --- */
+
+/*
+ * A temporary volume can be mounted writable. A user's volume is mounted writable only if its
+ * journal would otherwise not be replayed.
+ */
+static bool needs_writable(const struct dc_ex_volume *volume)
+{
+    return (volume->snapshot[0] && !dc_is_read_only(volume->volume)) ||
+           dc_driver_traits(dc_json_text_or_empty(volume->volume, "spec.csi.driver"))
+               ->skips_journal ||
+           strcmp(volume->observed.failure, dc_err_reason(DC_NOT_REPLAYED)) == 0;
+}
+
+/* After a failed request, the launch begins again. */
+static enum dc_launch_step get_answered_step(const struct dc_view *v)
+{
+    const enum dc_kube_answer answer = v->n_answers > 0 ? v->answers->answer : DC_KUBE_UNKNOWN;
+
+    if (answer != DC_KUBE_DONE && answer != DC_KUBE_EXISTS)
+        return DC_LAUNCH_NONE;
+    if (v->step == DC_EX_STEP_AUTHORITY)
+        return DC_LAUNCH_READ_AUTHORITY;
+    return v->step == DC_EX_STEP_WORKER_SECRET ? DC_LAUNCH_CREATE_SECRET : DC_LAUNCH_NONE;
+}
+
+/* claim is the name of the PVC that the pod mounts. */
+static int create_pod(struct dc_view *v, struct dc_ex_volume *volume, const char *claim,
+                      struct dc_outcome *out, struct dc_err *err)
+{
+    static const int steps[] = {[DC_LAUNCH_READ_AUTHORITY] = DC_EX_STEP_AUTHORITY,
+                                [DC_LAUNCH_CREATE_SECRET] = DC_EX_STEP_WORKER_SECRET,
+                                [DC_LAUNCH_CREATE_POD] = DC_EX_STEP_WORKER};
+    const struct dc_worker_spec spec = {.template = dc_worker_template(v),
+                                        .hidden = volume->worker.claim,
+                                        .generation = next_generation(&volume->observed),
+                                        .copied = volume->volume,
+                                        .source_claim = claim,
+                                        .replays = needs_writable(volume),
+                                        .exports = true,
+                                        .for_people = true};
+    const enum dc_launch_step step = dc_launch_worker(v, &spec, get_answered_step(v), out, err);
+
+    if (step == DC_LAUNCH_NONE)
+        return -1;
+    if (step == DC_LAUNCH_CREATE_POD)
+        volume->memory->silent_s = 0;
+    out->step = steps[step];
+    return 0;
+}
+
+/* Creates the worker pod, after first cloning the block device if that is needed. */
+static int create_reader(struct dc_view *v, struct dc_ex_volume *volume, struct dc_outcome *out,
+                         struct dc_err *err)
+{
+    /* A temporary PVC needs no clone, because no user pod will share its device. */
+    const struct dc_device_clone_spec spec = {.view = v,
+                                              .claim = volume->worker.claim,
+                                              .volume =
+                                                  volume->snapshot[0] ? NULL : volume->volume,
+                                              .generation = next_generation(&volume->observed)};
+    const enum dc_device_clone_step step = dc_device_clone_next(&spec);
+    char name[DC_DEVICE_CLONE_NAME_SIZE];
+
+    if (step == DC_DEVICE_CLONE_WAIT) {
+        dc_wake_in(out, CLONE_MS);
+        return 0;
+    }
+    if (step == DC_DEVICE_CLONE_REFUSED)
+        dc_add_event(out, DC_KUBE_WARNING, "DeviceShared", DC_PLAN_DEVICE_SHARED,
+                     volume->observed.claim, dc_device_clone_problem(&spec));
+    if (step != DC_DEVICE_CLONE_CREATE && step != DC_DEVICE_CLONE_BIND)
+        return create_pod(v, volume, dc_device_clone_choose(&spec, name), out, err);
+    out->step = DC_EX_STEP_WORKER;
+    dc_device_clone_advance(&spec, out);
+    return 0;
+}
+
+static int create_next(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+                       struct dc_outcome *out, struct dc_err *err)
+{
+    const struct dc_second_volume_request request = {
+        .spec = {volume->volume, x->view->config->volumes_ns, volume->id, DC_LABEL_EXPORT_UID,
+                 dc_uid(x->object)},
+        .volume = volume->worker.volume,
+        .user = volume->claim,
+        .labels_claim = true};
+
+    if (volume->worker.claim)
+        return create_reader(x->view, volume, out, err);
+    if (dc_launch_second_volume(x->view, &request, out, err) != 0)
+        return -1;
+    out->step = DC_EX_STEP_WORKER;
+    return 0;
+}
+
+void dc_ex_create_worker(const struct dc_ex_export *x, struct dc_ex_volume *volume,
+                         struct dc_outcome *out)
+{
+    struct dc_err err = {0};
+
+    if (create_next(x, volume, out, &err) != 0)
+        dc_ex_fail_step(&volume->memory->failure, x->view, "WorkerRefused", err.msg, out);
+}
+
+/* --- Deleting --- */
+
+void dc_ex_delete_worker(struct dc_view *v, struct dc_ex_volume *volume, struct dc_outcome *out)
+{
+    /* The deletion order. Kubernetes keeps the PVC and PV until they are unused. */
+    static const enum dc_kube_kind kinds[] = {DC_KUBE_POD, DC_KUBE_PVC, DC_KUBE_PV};
+    const json_t *const all[] = {volume->worker.pod, volume->worker.claim,
+                                 volume->worker.volume};
+    const struct dc_ex_worker *w = &volume->observed.worker;
+
+    /* Back off, because the next pod may fail in the same way. */
+    if (volume->plan.action == DC_EX_REPLACE_POD && w->state == DC_WORKER_ENDED)
+        dc_ex_note_failure(&volume->memory->failure, v, w->reason, w->message);
+    for (size_t i = 0; i < DC_LEN(kinds); i++)
+        if (all[i] && !dc_json_is_deleting(all[i])) {
+            dc_destroy(out, kinds[i], all[i], dc_working_copy(v, v->key));
+            return;
+        }
+}

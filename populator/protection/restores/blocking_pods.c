@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * restores/blocking_pods.c - finds the pods that block a PVC's deletion, and whether they stop
+ * with the workload. See Kubernetes v1.36: pkg/controller/volume/pvcprotection and
+ * pkg/controller/deployment.
+ */
+#include "restores/restores.h"
+
+#include <stdio.h>
+
+#include "restores/objects.h"
+#include "snapshots/workload.h"
+
+#define NAME_SIZE 320
+
+bool dc_wr_pod_holds(const json_t *pod, const char *claim)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(pod, "spec.volumes"), i, volume)
+        if (dc_json_text_is(volume, "persistentVolumeClaim.claimName", claim) &&
+            dc_json_text_or_empty(pod, "spec.nodeName")[0])
+            return true;
+    return dc_ws_pod_uses(pod, claim);
+}
+
+/*
+ * A ReplicaSet's name is the Deployment's name plus the template hash. Finished pods do not
+ * count, because scaling down does not delete them.
+ */
+static bool is_of_deployment(const json_t *pod, const json_t *deployment)
+{
+    const json_t *set = dc_find_owner(pod, "ReplicaSet");
+    const char *hash = dc_json_label(pod, "pod-template-hash");
+    const char *name = dc_json_text_or_empty(deployment, "metadata.name");
+    char expected[NAME_SIZE];
+
+    if (!hash || dc_json_text_is(pod, "status.phase", "Failed") ||
+        dc_json_text_is(pod, "status.phase", "Succeeded"))
+        return false;
+    (void)snprintf(expected, sizeof expected, "%s-%s", name, hash);
+    return dc_json_text_is(set, "name", expected);
+}
+
+static bool is_of_machine(const json_t *pod, const json_t *machine)
+{
+    dc_autojson json_t *pods = json_pack("[O]", pod);
+    dc_autojson json_t *others = pods ? dc_ws_pods_beside(pods, machine) : NULL;
+
+    return others && json_array_size(others) == 0;
+}
+
+bool dc_wr_pod_ends_with(const json_t *pod, const json_t *workload)
+{
+    if (!workload)
+        return false;
+    if (dc_wr_is_machine(workload))
+        return is_of_machine(pod, workload);
+    if (dc_json_text_is(workload, "kind", "Deployment"))
+        return is_of_deployment(pod, workload);
+    return dc_json_find(dc_json_at(pod, "metadata.ownerReferences"), "uid",
+                        dc_json_text_or_empty(workload, "metadata.uid")) != NULL;
+}

@@ -1,0 +1,453 @@
+// SPDX-License-Identifier: Apache-2.0
+/* restores/initial_status.c - validates a new restore and builds its initial status. */
+#include "restores/restores.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "restores/objects.h"
+#include "runtime/names.h"
+
+#define LET_IT_STOP                                                                     \
+    "set targetReadinessPolicy: StopTarget (--stop of decant restore), and create the " \
+    "restore again"
+
+#define NAME_SIZE 320
+
+bool dc_wr_workload_kind(const json_t *restore, enum dc_kube_kind *ret)
+{
+    return dc_ws_kind(dc_json_at(restore, "spec.target"), ret) && *ret != DC_KUBE_PVC;
+}
+
+__attribute__((format(printf, 3, 4))) static bool refuse(struct dc_ws_refusal *r,
+                                                         const char *reason, const char *fmt,
+                                                         ...)
+{
+    va_list args;
+
+    r->reason = reason;
+    va_start(args, fmt);
+    (void)vsnprintf(r->message, sizeof r->message, fmt, args);
+    va_end(args);
+    return false;
+}
+
+/* Maps the names in the snapshot to the names of the restored objects. */
+struct names {
+    const char *from, *to; /* Workload names. They are equal for an in-place restore. */
+    const char *only;      /* The only PVC to restore, or NULL for all. */
+    const char *claim;     /* The new name of the PVC `only`. */
+};
+
+/* --- PVC names --- */
+
+/*
+ * Renames a StatefulSet's PVC: "data-db-0" becomes "data-copy-0" when db is restored as copy.
+ * Returns false if the PVC does not come from a volumeClaimTemplate.
+ */
+static bool rename_of_template(const json_t *workload, const struct names *n, const char *claim,
+                               char ret[NAME_SIZE])
+{
+    const json_t *template;
+    char prefix[NAME_SIZE];
+    size_t i;
+
+    json_array_foreach (dc_json_at(workload, "spec.volumeClaimTemplates"), i, template) {
+        const char *name = dc_json_text_or_empty(template, "metadata.name");
+
+        (void)snprintf(prefix, sizeof prefix, "%s-%s-", name, n->from);
+        if (strncmp(claim, prefix, strlen(prefix)) == 0) {
+            (void)snprintf(ret, NAME_SIZE, "%s-%s-%s", name, n->to, claim + strlen(prefix));
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *rename_claim(const json_t *workload, const struct names *n,
+                                const char *claim, char ret[NAME_SIZE])
+{
+    if (n->only)
+        (void)snprintf(ret, NAME_SIZE, "%s", n->claim);
+    else if (strcmp(n->from, n->to) == 0)
+        (void)snprintf(ret, NAME_SIZE, "%s", claim);
+    else if (!rename_of_template(workload, n, claim, ret))
+        (void)snprintf(ret, NAME_SIZE, "%s-%s", n->to, claim);
+    return ret;
+}
+
+/* --- Validation --- */
+
+static bool check_snapshot(const json_t *restore, const json_t *snapshot,
+                           struct dc_ws_refusal *r)
+{
+    const char *name = dc_json_text_or_empty(restore, "spec.snapshotName");
+
+    if (!snapshot)
+        return refuse(r, "SnapshotNotFound",
+                      "WorkloadSnapshot %s does not exist in this namespace; correct "
+                      "spec.snapshotName, and create the restore again",
+                      name);
+    if (dc_json_str(snapshot, "spec.schedule"))
+        return refuse(r, "SnapshotNotReady",
+                      "WorkloadSnapshot %s is a schedule. Restore one of its snapshots from: "
+                      "kubectl get workloadsnapshots -n %s",
+                      name, dc_namespace(snapshot));
+    if (!dc_json_bool(snapshot, "status.readyToUse") || dc_json_is_deleting(snapshot))
+        return refuse(
+            r, "SnapshotNotReady",
+            "WorkloadSnapshot %s is not ready; create the restore again when it is, or "
+            "use another snapshot",
+            name);
+    return true;
+}
+
+static bool find_names(const json_t *restore, const json_t *snapshot, struct names *ret,
+                       struct dc_ws_refusal *r)
+{
+    const json_t *volumes = dc_json_at(snapshot, "status.volumes");
+    const char *kind = dc_json_text_or_empty(restore, "spec.target.kind");
+    const char *name = dc_json_str(restore, "spec.target.name");
+    const char *taken = dc_json_text_or_empty(snapshot, "spec.source.kind");
+    enum dc_kube_kind ignored;
+
+    *ret = (struct names){.from = dc_json_text_or_empty(snapshot, "spec.source.name"),
+                          .to = name ? name : ""};
+    if (dc_wr_workload_kind(restore, &ignored))
+        return strcmp(kind, taken) == 0 ||
+               refuse(r, "WrongKind",
+                      "the snapshot is of a %s, and cannot be restored as a %s; expected "
+                      "target.kind %s, or PersistentVolumeClaim to restore only its PVCs",
+                      taken, kind, taken);
+    ret->from = ret->to = "";
+    if (!name)
+        return true;
+    ret->claim = name;
+    ret->only = dc_json_find(volumes, "claimName", name) ? name : NULL;
+    if (!ret->only && json_array_size(volumes) == 1)
+        ret->only = dc_json_text_or_empty(json_array_get(volumes, 0), "claimName");
+    return ret->only || refuse(r, "ClaimNotInSnapshot",
+                               "the snapshot has no PVC %s; expected one of its PVCs, or no "
+                               "name for all of them",
+                               name);
+}
+
+static bool check_lock(const json_t *restore, const json_t *status,
+                       const struct dc_wr_findings *f, struct dc_ws_refusal *r)
+{
+    const json_t *rival = dc_wr_find_rival(restore, status, f->restores);
+
+    return !rival || refuse(r, "RestoreInProgress",
+                            "WorkloadRestore %s is restoring the same target or PVCs; create "
+                            "this one again when it is complete",
+                            dc_json_text_or_empty(rival, "metadata.name"));
+}
+
+/*
+ * An existing target must be the workload in the snapshot, and must be stopped unless the
+ * restore is allowed to stop it.
+ */
+static bool check_target(const json_t *restore, const struct names *n,
+                         const struct dc_wr_findings *f, struct dc_ws_refusal *r)
+{
+    const char *kind = dc_json_text_or_empty(restore, "spec.target.kind");
+    bool stops = dc_json_text_is(restore, "spec.targetReadinessPolicy", "StopTarget");
+
+    if (f->workload && strcmp(n->from, n->to) != 0)
+        return refuse(r, "TargetExists",
+                      "%s %s exists, and the snapshot is of %s; restore that one, or choose an "
+                      "unused name",
+                      kind, n->to, n->from);
+    if (dc_wr_is_machine(f->workload) && dc_wr_machine_runs(f->workload) && !stops)
+        return refuse(r, "TargetRuns", "%s %s is running; stop it, or " LET_IT_STOP, kind,
+                      n->to);
+    if (dc_json_int(f->workload, "spec.replicas") > 0 && !stops)
+        return refuse(r, "TargetRuns", "%s %s runs; %s " LET_IT_STOP, kind, n->to,
+                      dc_json_text_is(f->workload, DC_WR_WHEN_SCALED, "Delete")
+                          ? "scaling it to 0 would delete its PVCs (whenScaled: Delete), so"
+                          : "scale it to 0, or");
+    return true;
+}
+
+/* Returns the name of a pod that uses the PVC, or NULL. */
+static const char *find_user(const json_t *pods, const char *claim)
+{
+    const json_t *pod;
+    size_t i;
+
+    json_array_foreach (pods, i, pod)
+        if (dc_ws_pod_uses(pod, claim))
+            return dc_json_text_or_empty(pod, "metadata.name");
+    return NULL;
+}
+
+static bool check_claim(const struct dc_wr_findings *f, const char *old, const char *new,
+                        struct dc_ws_refusal *r)
+{
+    bool exists = dc_wr_find_named(f->claims, new) != NULL;
+
+    if ((exists || dc_wr_find_named(f->data_volumes, new)) && strcmp(old, new) != 0)
+        return refuse(r, "ClaimExists",
+                      "%s %s exists, and is not the one in the snapshot; delete it, or choose "
+                      "another name for the target",
+                      exists ? "PVC" : "DataVolume", new);
+    /* Without a target workload, the restore has no way to stop a pod that uses the PVC. */
+    const char *user = exists && !f->workload ? find_user(f->pods, new) : NULL;
+
+    return !user ||
+           refuse(r, "TargetRuns",
+                  "pod %s uses the PVC %s; stop it, and create the restore again", user, new);
+}
+
+static bool is_wanted(const struct names *n, const json_t *taken)
+{
+    return !n->only || dc_json_text_is(taken, "claimName", n->only);
+}
+
+static bool check_claims(const struct names *n, const struct dc_wr_findings *f,
+                         struct dc_ws_refusal *r)
+{
+    const json_t *workload = dc_json_at(f->snapshot, "status.workload"), *taken;
+    char name[NAME_SIZE];
+    size_t i;
+
+    json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, taken) {
+        const char *old = dc_json_text_or_empty(taken, "claimName");
+
+        if (is_wanted(n, taken) &&
+            !check_claim(f, old, rename_claim(workload, n, old, name), r))
+            return false;
+    }
+    return true;
+}
+
+/* --- Volume placement --- */
+
+/*
+ * Returns the ordinal of the replica that uses a PVC. PVC names end in the ordinal for
+ * StatefulSets, and for most operators (whose PVCs are found by selector). All other PVCs count
+ * as replica 0.
+ */
+static int64_t find_replica(const json_t *snapshot, const char *claim)
+{
+    const char *source = dc_json_text_or_empty(snapshot, "spec.source.name");
+    const struct names same = {.from = source, .to = source};
+    const char *dash = strrchr(claim, '-');
+    char ignored[NAME_SIZE];
+    uint64_t ordinal;
+
+    if (source[0] &&
+        !rename_of_template(dc_json_at(snapshot, "status.workload"), &same, claim, ignored))
+        return 0;
+    return dash && dc_parse_u64(dash + 1, &ordinal) && ordinal <= INT32_MAX ? (int64_t)ordinal
+                                                                            : 0;
+}
+
+static bool is_bound(const struct dc_wr_findings *f, const char *claim)
+{
+    return dc_json_text_is(dc_wr_find_named(f->claims, claim), "status.phase", "Bound");
+}
+
+/*
+ * Returns a bound PVC whose location suits the restored volume: the original, or else another
+ * PVC of the same replica. Returns NULL if there is none.
+ */
+static const char *find_near_claim(const struct dc_wr_findings *f, const char *claim)
+{
+    int64_t replica = find_replica(f->snapshot, claim);
+    const json_t *taken;
+    size_t i;
+
+    if (is_bound(f, claim))
+        return claim;
+    json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, taken) {
+        const char *other = dc_json_text_or_empty(taken, "claimName");
+
+        if (find_replica(f->snapshot, other) == replica && is_bound(f, other))
+            return other;
+    }
+    return NULL;
+}
+
+/* --- Building the status --- */
+
+/* Replaces the value of `key` if the key exists. A NULL value removes the key. */
+static bool rename_key(json_t *map, const char *key, const char *value)
+{
+    if (!json_object_get(map, key))
+        return true;
+    return value ? dc_json_put(map, key, json_string(value)) : json_object_del(map, key) == 0;
+}
+
+/*
+ * Updates a renamed PVC's references to its DataVolume and to the VM whose state it stores. If
+ * `machine` is NULL, the references are removed.
+ */
+static bool rename_owners(json_t *claim, const char *name, const char *machine)
+{
+    dc_wr_clean_copy(claim);
+    (void)json_object_del(json_object_get(claim, "spec"), "dataSourceRef"); /* May be absent. */
+    return rename_key(dc_json_at(claim, "metadata.annotations"), DC_NOTE_CDI_POPULATED_FOR,
+                      machine ? name : NULL) &&
+           rename_key(dc_json_at(claim, "metadata.labels"), DC_WS_LABEL_STATE_OF, machine);
+}
+
+/*
+ * When a PVC is replaced, keep its current dataSourceRef rather than the one in the snapshot,
+ * so that it still matches the user's manifest.
+ */
+static bool keep_source(json_t *spec, const json_t *replaced)
+{
+    json_t *source = dc_ws_declared_source(replaced);
+
+    if (replaced)
+        (void)json_object_del(spec, "dataSourceRef"); /* May be absent. */
+    return !source || json_object_set(spec, "dataSourceRef", source) == 0;
+}
+
+static json_t *make_claim(const json_t *restore, const struct names *n, const json_t *taken,
+                          const char *name, const json_t *replaced)
+{
+    const char *class = dc_json_str(restore, "spec.storageClassName");
+    dc_autojson json_t *claim = json_deep_copy(json_object_get(taken, "claim"));
+    bool of_machine = dc_wr_is_machine(dc_json_at(restore, "spec.target"));
+
+    dc_wr_clean_claim(claim);
+    if (!dc_json_text_is(taken, "claimName", name) &&
+        !rename_owners(claim, name, of_machine ? n->to : NULL))
+        return NULL;
+    if (class &&
+        !dc_json_put(json_object_get(claim, "spec"), "storageClassName", json_string(class)))
+        return NULL;
+    return keep_source(json_object_get(claim, "spec"), replaced) ? dc_steal(claim) : NULL;
+}
+
+static json_t *make_volume(const json_t *restore, const struct names *n,
+                           const struct dc_wr_findings *f, size_t index)
+{
+    const json_t *taken = json_array_get(dc_json_at(f->snapshot, "status.volumes"), index);
+    const char *old = dc_json_text_or_empty(taken, "claimName");
+    char name[NAME_SIZE];
+
+    (void)rename_claim(dc_json_at(f->snapshot, "status.workload"), n, old, name);
+    return json_pack(
+        "{ss so ss sO* so ss* sI ss*}", "claimName", name, "copyName",
+        json_sprintf("restore-%s-%zu", dc_json_text_or_empty(restore, "metadata.uid"), index),
+        "volumeSnapshotName", dc_json_text_or_empty(taken, "volumeSnapshotName"), "restoreSize",
+        json_object_get(taken, "restoreSize"), "claim",
+        make_claim(restore, n, taken, name, dc_wr_find_named(f->claims, name)), "replacedUID",
+        dc_json_str(dc_wr_find_named(f->claims, name), "metadata.uid"), "replica",
+        (json_int_t)find_replica(f->snapshot, old), "nearClaim", find_near_claim(f, old));
+}
+
+static bool add_volumes(json_t *status, const json_t *restore, const struct names *n,
+                        const struct dc_wr_findings *f)
+{
+    const json_t *taken;
+    size_t i;
+
+    json_array_foreach (dc_json_at(f->snapshot, "status.volumes"), i, taken)
+        if (is_wanted(n, taken) &&
+            !dc_json_append(status, "volumes", make_volume(restore, n, f, i)))
+            return false;
+    return true;
+}
+
+static void rename_in(json_t *object, const char *key, const json_t *taken,
+                      const struct names *n)
+{
+    const char *old = dc_json_str(object, key);
+    char name[NAME_SIZE];
+
+    if (old)
+        (void)dc_json_put(object, key, json_string(rename_claim(taken, n, old, name)));
+}
+
+/* Points the workload at the renamed PVCs. A DataVolume has the same name as its PVC. */
+static void rename_claims(json_t *workload, const json_t *taken, const struct names *n)
+{
+    json_t *each;
+    size_t i;
+
+    json_array_foreach (dc_json_at(workload, "spec.template.spec.volumes"), i, each) {
+        rename_in(json_object_get(each, "persistentVolumeClaim"), "claimName", taken, n);
+        rename_in(dc_json_at(each, "ephemeral.persistentVolumeClaim"), "claimName", taken, n);
+        rename_in(json_object_get(each, "dataVolume"), "name", taken, n);
+    }
+    json_array_foreach (dc_json_at(workload, "spec.dataVolumeTemplates"), i, each)
+        rename_in(json_object_get(each, "metadata"), "name", taken, n);
+}
+
+/* Builds the restored workload, in the stopped state, with the new workload and PVC names. */
+static json_t *make_workload(const json_t *taken, const struct names *n)
+{
+    dc_autojson json_t *workload = json_deep_copy(taken);
+    bool is_machine = dc_wr_is_machine(workload);
+
+    rename_claims(workload, taken, n);
+    if (strcmp(n->from, n->to) != 0)
+        dc_wr_clean_copy(workload);
+    if (is_machine && strcmp(n->from, n->to) != 0)
+        dc_wr_machine_renew(workload);
+    if (!dc_json_put(json_object_get(workload, "metadata"), "name", json_string(n->to)) ||
+        !(is_machine
+              ? dc_wr_machine_halt(workload)
+              : dc_json_put(json_object_get(workload, "spec"), "replicas", json_integer(0))))
+        return NULL;
+    return dc_steal(workload);
+}
+
+bool dc_wr_add_run_state(json_t *status, const json_t *workload)
+{
+    return dc_json_put(status, "replicas", json_integer(dc_wr_count_replicas(workload))) &&
+           (!dc_wr_is_machine(workload) ||
+            dc_json_put(status, "runStrategy", json_string(dc_wr_machine_strategy(workload))));
+}
+
+/*
+ * Warns that a renamed VM loses its TPM and UEFI state. KubeVirt finds those files by the VM's
+ * name and UUID, and both change.
+ */
+static bool warn_of_state(json_t *status, const struct names *n)
+{
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (strcmp(n->from, n->to) != 0 ? json_object_get(status, "volumes") : NULL,
+                        i, volume)
+        if (dc_json_label(json_object_get(volume, "claim"), DC_WS_LABEL_STATE_OF))
+            return dc_json_put(
+                status, "warning",
+                json_string("the copy starts with an empty TPM and without UEFI variables, so "
+                            "a disk that is sealed to the TPM needs its recovery key"));
+    return true;
+}
+
+json_t *dc_wr_begin(const json_t *restore, const struct dc_wr_findings *f, const char *now,
+                    struct dc_ws_refusal *refusal)
+{
+    dc_autojson json_t *status =
+        json_pack("{ss ss sb ss*}", "phase", "InProgress", "startTime", now, "stopped", false,
+                  "targetUID", dc_json_str(f->workload, "metadata.uid"));
+    enum dc_kube_kind kind;
+    struct names n;
+
+    refusal->reason = NULL;
+    if (!status || !check_snapshot(restore, f->snapshot, refusal) ||
+        !find_names(restore, f->snapshot, &n, refusal) ||
+        !add_volumes(status, restore, &n, f) || !check_lock(restore, status, f, refusal) ||
+        !check_target(restore, &n, f, refusal) || !check_claims(&n, f, refusal) ||
+        !warn_of_state(status, &n))
+        return NULL;
+    if (dc_wr_workload_kind(restore, &kind) &&
+        (!dc_json_put(status, "workload",
+                      make_workload(dc_json_at(f->snapshot, "status.workload"), &n)) ||
+         !dc_wr_add_run_state(status, f->workload) ||
+         !dc_wr_add_revisions(status, f->snapshot, f->workload) ||
+         (f->missing &&
+          json_object_set(status, "missing", (json_t *)(uintptr_t)f->missing) != 0)))
+        return NULL;
+    return dc_steal(status);
+}

@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * restores/read_objects.c - reads in two rounds: the namespace's objects, then the objects that
+ * they reference.
+ */
+#include "base/num.h"
+#include "restores/restores.h"
+#include "snapshots/workload.h"
+
+/*
+ * The most objects of one kind that a namespace may contain. The limit is higher once a restore
+ * has begun, because it adds objects itself and may have stopped a workload.
+ */
+#define OBJECTS_MAX       2000
+#define OBJECTS_MAX_BEGUN 20000
+
+/* --- The namespace --- */
+
+/* The first round of reads. The workload is last because not every restore has one. */
+static const struct {
+    const char *member; /* The key in `found` that receives the result. */
+    enum dc_kube_kind kind;
+    /* The JSON path of the object's name in the restore, or NULL to list the namespace. */
+    const char *name;
+} reads[] = {
+    {"restores", DC_KUBE_WORKLOADRESTORE, NULL},
+    {"claims", DC_KUBE_PVC, NULL},
+    {"pods", DC_KUBE_POD, NULL},
+    {"populations", DC_KUBE_POPULATION, NULL},
+    {"clones", DC_KUBE_CLONE, NULL},
+    {"dataVolumes", DC_KUBE_DATAVOLUME, NULL},
+    {"namespace", DC_KUBE_NAMESPACE, "metadata.namespace"},
+    {"snapshot", DC_KUBE_WORKLOADSNAPSHOT, "spec.snapshotName"},
+    {"workload", DC_KUBE_PVC, "spec.target.name"},
+};
+
+void dc_wr_read_namespace(struct dc_outcome *out, const json_t *restore)
+{
+    for (size_t i = 0; i < DC_LEN(reads); i++) {
+        struct dc_kube_request request = {
+            .verb = reads[i].name ? DC_KUBE_GET : DC_KUBE_LIST,
+            .ref = {reads[i].kind,
+                    dc_kube_resource(reads[i].kind)->namespaced ? dc_namespace(restore) : NULL,
+                    reads[i].name ? dc_json_text_or_empty(restore, reads[i].name) : NULL, NULL},
+            .limit = dc_json_at(restore, "status.phase") ? OBJECTS_MAX_BEGUN : OBJECTS_MAX,
+        };
+
+        if (i + 1 < DC_LEN(reads) || dc_wr_workload_kind(restore, &request.ref.kind))
+            dc_add_request(out, &request, NULL);
+    }
+}
+
+/*
+ * Stores one response in `found`. Any error but 404 fails the whole read, except that a
+ * Namespace we may not read is assumed not to be terminating.
+ */
+static int keep_reply(json_t *found, size_t i, const struct dc_answer *reply,
+                      struct dc_err *err)
+{
+    json_t *body = reads[i].name ? reply->body : json_object_get(reply->body, "items");
+
+    if (reply->answer == DC_KUBE_NOT_FOUND ||
+        (reply->answer == DC_KUBE_DENIED && reads[i].kind == DC_KUBE_NAMESPACE))
+        return 0;
+    if (reply->answer != DC_KUBE_DONE) {
+        *err = reply->err;
+        return -1;
+    }
+    if (dc_json_text_or_empty(reply->body, "metadata.continue")[0])
+        return dc_fail(err, DC_EXHAUSTED, 0, "the namespace has more than %zu %s; delete some",
+                       json_array_size(body), dc_kube_resource(reads[i].kind)->plural);
+    if (json_object_set(found, reads[i].member, body) != 0)
+        return dc_fail(err, DC_NO_MEMORY, 0, "objects of the API server");
+    return 0;
+}
+
+int dc_wr_keep_namespace(json_t *found, const struct dc_view *v, struct dc_err *err)
+{
+    for (size_t i = 0; i < v->n_answers; i++)
+        if (keep_reply(found, i, &v->answers[i], err) != 0)
+            return -1;
+    return 0;
+}
+
+/* --- Referenced objects --- */
+
+/*
+ * Adds a request and appends `asked` to found["asked"]. `asked` is the key in `found` that
+ * receives the response, or the reference whose existence is being checked.
+ */
+static void read_object(struct dc_outcome *out, json_t *found,
+                        const struct dc_kube_request *request, json_t *asked)
+{
+    out->incomplete |= !dc_json_append(found, "asked", asked);
+    dc_add_request(out, request, NULL);
+}
+
+static bool find_kind(const json_t *reference, enum dc_kube_kind *ret)
+{
+    static const enum dc_kube_kind kinds[] = {DC_KUBE_SECRET, DC_KUBE_CONFIGMAP,
+                                              DC_KUBE_SERVICEACCOUNT};
+
+    for (size_t i = 0; i < DC_LEN(kinds); i++)
+        if (dc_json_text_is(reference, "kind", dc_kube_resource(kinds[i])->kind)) {
+            *ret = kinds[i];
+            return true;
+        }
+    return false;
+}
+
+/* Checks whether the workload's Secrets, ConfigMaps and ServiceAccounts exist. */
+static void read_references(struct dc_outcome *out, const json_t *restore, json_t *found)
+{
+    struct dc_kube_request request = {
+        .verb = DC_KUBE_GET, .ref.ns = dc_namespace(restore), .metadata_only = true};
+    json_t *reference;
+    size_t i;
+
+    if (!dc_wr_workload_kind(restore, &request.ref.kind))
+        return;
+    json_array_foreach (dc_json_at(found, "snapshot.status.references"), i, reference) {
+        request.ref.name = dc_json_text_or_empty(reference, "name");
+        if (i < DC_WS_REFERENCES && find_kind(reference, &request.ref.kind))
+            read_object(out, found, &request, json_incref(reference));
+    }
+}
+
+/* Reads the new PVs and the PVs that they replace. */
+static void read_volumes(struct dc_outcome *out, const json_t *restore, json_t *found)
+{
+    const json_t *claims = json_object_get(found, "claims"), *volume;
+    size_t i;
+
+    json_array_foreach (dc_json_at(restore, "status.volumes"), i, volume) {
+        const json_t *old =
+            dc_wr_find_named(claims, dc_json_text_or_empty(volume, "claimName"));
+        const char *names[] = {dc_wr_volume_name(volume, claims),
+                               dc_json_str(old, "spec.volumeName")};
+
+        for (size_t j = 0; i < DC_WS_VOLUMES && names[0] && j < DC_LEN(names); j++)
+            if (names[j] && dc_kube_is_name(names[j]))
+                read_object(out, found,
+                            &(struct dc_kube_request){
+                                .verb = DC_KUBE_GET, .ref = {DC_KUBE_PV, NULL, names[j], NULL}},
+                            json_string("volumes"));
+    }
+}
+
+void dc_wr_read_named(struct dc_outcome *out, const json_t *restore, json_t *found)
+{
+    struct dc_kube_request request = {
+        .verb = DC_KUBE_GET, .ref = {DC_KUBE_REVISION, dc_namespace(restore), NULL, NULL}};
+    const json_t *revision;
+    size_t i;
+
+    if (!dc_json_at(restore, "status.phase")) {
+        read_references(out, restore, found);
+        return;
+    }
+    read_volumes(out, restore, found);
+    json_array_foreach (dc_json_at(restore, "status.revisions"), i, revision) {
+        request.ref.name = dc_json_text_or_empty(revision, "name");
+        if (i < DC_WS_MATCHERS)
+            read_object(out, found, &request, json_string("revisions"));
+    }
+    request.ref.kind = DC_KUBE_WORKLOADSNAPSHOT;
+    request.ref.name = dc_json_str(restore, "status.undo.snapshotName");
+    if (request.ref.name && !dc_json_bool(restore, "status.replacing"))
+        read_object(out, found, &request, json_string("undos"));
+}
+
+/* A referenced object counts as missing only after a 404, not when access is denied. */
+int dc_wr_keep_named(json_t *found, const struct dc_view *v, struct dc_err *err)
+{
+    bool kept = dc_json_put(found, "volumes", json_object()) &&
+                dc_json_put(found, "revisions", json_object()) &&
+                dc_json_put(found, "undos", json_object());
+
+    for (size_t i = 0; kept && i < v->n_answers; i++) {
+        const struct dc_answer *a = &v->answers[i];
+        json_t *asked = json_array_get(json_object_get(found, "asked"), i);
+
+        if (!json_is_string(asked)) {
+            kept = a->answer != DC_KUBE_NOT_FOUND ||
+                   dc_json_append(found, "missing", json_incref(asked));
+        } else if (a->answer == DC_KUBE_DONE) {
+            kept = json_object_set(json_object_get(found, json_string_value(asked)),
+                                   dc_name(a->body), a->body) == 0;
+        } else if (a->answer != DC_KUBE_NOT_FOUND) {
+            *err = a->err;
+            return -1;
+        }
+    }
+    return kept ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "objects of the API server");
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * restores/vm.c - starts, stops and redefines a VM. The fields are from kubevirt.io/api
+ * v1.6, core/v1/types.go and schema.go.
+ */
+#include "restores/objects.h"
+
+#include <string.h>
+
+#include "kube/patch.h"
+#include "kube/resource.h"
+
+bool dc_wr_is_machine(const json_t *workload)
+{
+    return dc_json_text_is(workload, "kind", dc_kube_resource(DC_KUBE_VIRTUALMACHINE)->kind);
+}
+
+const char *dc_wr_machine_strategy(const json_t *machine)
+{
+    const char *strategy = dc_json_str(machine, "spec.runStrategy");
+
+    if (strategy)
+        return strategy;
+    return dc_json_bool(machine, "spec.running") ? "Always" : DC_WR_HALTED;
+}
+
+bool dc_wr_machine_runs(const json_t *machine)
+{
+    const char *strategy = dc_wr_machine_strategy(machine);
+
+    return strcmp(strategy, DC_WR_HALTED) != 0 &&
+           (strcmp(strategy, "Always") == 0 || dc_json_bool(machine, "status.created"));
+}
+
+/* --- Patches --- */
+
+static json_t *take_patch(struct dc_kube_patch *p)
+{
+    struct dc_err ignored = {0};
+    json_t *body = NULL;
+
+    (void)dc_kube_patch_take(p, &body, &ignored);
+    return body;
+}
+
+json_t *dc_wr_machine_run_patch(const json_t *machine, const char *strategy)
+{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
+
+    dc_kube_patch_test_identity(&p, machine, false);
+    if (dc_json_at(machine, "spec.running"))
+        dc_kube_patch_replace(&p, json_boolean(strcmp(strategy, DC_WR_HALTED) != 0), "spec",
+                              "running");
+    else
+        dc_kube_patch_add(&p, json_string(strategy), "spec", "runStrategy");
+    return take_patch(&p);
+}
+
+/*
+ * Returns a copy of the spec of `wanted` with the current run state of `machine`, or NULL if
+ * out of memory.
+ */
+static json_t *make_spec(const json_t *machine, const json_t *wanted)
+{
+    static const char *const members[] = {"running", "runStrategy"};
+    const json_t *now = json_object_get(machine, "spec");
+    dc_autojson json_t *spec = json_deep_copy(json_object_get(wanted, "spec"));
+
+    for (size_t i = 0; i < 2; i++) {
+        json_t *value = json_object_get(now, members[i]);
+
+        (void)json_object_del(spec, members[i]); /* May be absent. */
+        if (value && json_object_set(spec, members[i], value) != 0)
+            return NULL;
+    }
+    return dc_steal(spec);
+}
+
+json_t *dc_wr_machine_define_patch(const json_t *machine, const json_t *wanted)
+{
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
+
+    /* Test the resourceVersion too, in case the VM was started in the meantime. */
+    dc_kube_patch_test_identity(&p, machine, true);
+    dc_kube_patch_replace(&p, make_spec(machine, wanted), "spec");
+    return take_patch(&p);
+}
+
+bool dc_wr_machine_is_defined(const json_t *machine, const json_t *wanted)
+{
+    dc_autojson json_t *spec = make_spec(machine, wanted);
+
+    return json_equal(spec, json_object_get(machine, "spec"));
+}
+
+json_t *dc_wr_machine_owner_patch(const json_t *machine, const json_t *object)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_VIRTUALMACHINE);
+
+    return json_pack("{s{ss* s[{ss ss sO sO sb}]}}", "metadata", "resourceVersion",
+                     dc_json_str(object, "metadata.resourceVersion"), "ownerReferences",
+                     "apiVersion", r->api_version, "kind", r->kind, "name",
+                     dc_json_at(machine, "metadata.name"), "uid",
+                     dc_json_at(machine, "metadata.uid"), "controller", true);
+}
+
+/* --- Definitions --- */
+
+bool dc_wr_machine_halt(json_t *machine)
+{
+    json_t *spec = json_object_get(machine, "spec");
+
+    if (json_object_get(spec, "running"))
+        return dc_json_put(spec, "running", json_false());
+    return dc_json_put(spec, "runStrategy", json_string(DC_WR_HALTED));
+}
+
+/*
+ * MAC addresses, UUIDs and serial numbers must be unique. KubeVirt generates the missing ones.
+ */
+void dc_wr_machine_renew(json_t *machine)
+{
+    json_t *domain = dc_json_at(machine, "spec.template.spec.domain"), *interface;
+    json_t *volumes = dc_json_at(machine, "spec.template.spec.volumes");
+    json_t *firmware = json_object_get(domain, "firmware");
+    size_t i;
+
+    json_array_foreach (dc_json_at(domain, "devices.interfaces"), i, interface)
+        (void)json_object_del(interface, "macAddress"); /* May be absent. */
+    (void)json_object_del(firmware, "uuid");
+    (void)json_object_del(firmware, "serial");
+    /*
+     * A memory dump belongs to the original VM. KubeVirt adds such a volume again on request.
+     */
+    for (i = json_array_size(volumes); i > 0; i--)
+        if (json_object_get(json_array_get(volumes, i - 1), "memoryDump"))
+            (void)json_array_remove(volumes, i - 1);
+}

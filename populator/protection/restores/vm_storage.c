@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * restores/vm_storage.c - a restored VM's DataVolumes and its TPM and UEFI state. See
+ * KubeVirt 1.9: pkg/virt-controller/watch/vm (handleDataVolumes) and
+ * pkg/storage/backend-storage (PVCForVMI).
+ */
+#include "restores/objects.h"
+
+#include <string.h>
+
+#include "runtime/names.h"
+#include "snapshots/workload.h"
+
+/*
+ * Lets a DataVolume adopt a PVC, even one that had no DataVolume when the snapshot was taken.
+ */
+#define NOTE_ADOPTION "cdi.kubevirt.io/allowClaimAdoption"
+
+/* --- DataVolumes --- */
+
+const json_t *dc_wr_find_data_volume_template(const json_t *restore, const json_t *volume)
+{
+    const json_t *template;
+    size_t i;
+
+    json_array_foreach (dc_json_at(restore, "status.workload.spec.dataVolumeTemplates"), i,
+                        template)
+        if (dc_json_text_is(template, "metadata.name",
+                            dc_json_text_or_empty(volume, "claimName")))
+            return template;
+    return NULL;
+}
+
+json_t *dc_wr_data_volume_make(const json_t *template)
+{
+    const struct dc_kube_resource *r = dc_kube_resource(DC_KUBE_DATAVOLUME);
+    const char *name = dc_json_text_or_empty(template, "metadata.name");
+    dc_autojson json_t *notes = json_deep_copy(dc_json_at(template, "metadata.annotations"));
+
+    if (!notes)
+        notes = json_object();
+    if (!dc_json_put(notes, DC_NOTE_CDI_PRE_POPULATED, json_string(name)) ||
+        !dc_json_put(notes, NOTE_ADOPTION, json_string("true")))
+        return NULL;
+    return json_pack("{ss ss s{ss sO* sO} sO}", "apiVersion", r->api_version, "kind", r->kind,
+                     "metadata", "name", name, "labels",
+                     dc_json_at(template, "metadata.labels"), "annotations", notes, "spec",
+                     json_object_get(template, "spec"));
+}
+
+json_t *dc_wr_data_volume_patch(const json_t *data_volume)
+{
+    return json_pack("{s{ss s{ss}}}", "metadata", "uid",
+                     dc_json_text_or_empty(data_volume, "metadata.uid"), "annotations",
+                     DC_NOTE_CDI_PRE_POPULATED,
+                     dc_json_text_or_empty(data_volume, "metadata.name"));
+}
+
+/* --- TPM and UEFI state --- */
+
+static bool is_state_of(const json_t *claim, const char *machine)
+{
+    const char *of = dc_json_label(claim, DC_WS_LABEL_STATE_OF);
+
+    return of && machine && strcmp(of, machine) == 0;
+}
+
+bool dc_wr_is_other_state(const json_t *restore, const json_t *claim)
+{
+    const json_t *volumes = dc_json_at(restore, "status.volumes"), *volume;
+    const char *machine = dc_json_label(claim, DC_WS_LABEL_STATE_OF);
+    size_t i;
+
+    if (!machine || dc_json_is_deleting(claim) ||
+        dc_json_find(volumes, "claimName", dc_json_text_or_empty(claim, "metadata.name")))
+        return false;
+    json_array_foreach (volumes, i, volume)
+        if (is_state_of(json_object_get(volume, "claim"), machine))
+            return true;
+    return false;
+}
+
+bool dc_wr_is_unowned_state(const json_t *claim, const json_t *machine)
+{
+    return is_state_of(claim, dc_json_str(machine, "metadata.name")) &&
+           json_array_size(dc_json_at(claim, "metadata.ownerReferences")) == 0;
+}
+
+json_t *dc_wr_state_unlabel_patch(const json_t *claim)
+{
+    return json_pack("{s{ss s{sn}}}", "metadata", "uid",
+                     dc_json_text_or_empty(claim, "metadata.uid"), "labels",
+                     DC_WS_LABEL_STATE_OF);
+}

@@ -1,0 +1,490 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * snapshots/initial_status.c - builds a WorkloadSnapshot's initial status: the volumes, their
+ * snapshot classes, and a copy of the workload's manifest.
+ */
+#include "snapshots/initial_status.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "chain/lineage.h"
+#include "kube/object.h"
+#include "runtime/names.h"
+#include "runtime/schedule/schedule.h"
+#include "runtime/schedule/scheduled_snapshot.h"
+#include "snapshots/workload.h"
+
+#define NOTE_DEFAULT_CLASS       "snapshot.storage.kubernetes.io/is-default-class"
+#define NOTE_DEFAULT_GROUP_CLASS "groupsnapshot.storage.kubernetes.io/is-default-class"
+
+#define PENDING_S 600
+
+const char *dc_ws_volume_snapshot_name(const json_t *snapshot, const char *claim,
+                                       char ret[DC_WS_NAME_SIZE])
+{
+    char label[DC_LABEL_SIZE];
+
+    (void)snprintf(ret, DC_WS_NAME_SIZE, "workloadsnapshot-%.*s-%s", DC_UID_SIZE - 1,
+                   dc_uid(snapshot), dc_label_value(claim, label));
+    return ret;
+}
+
+__attribute__((format(printf, 3, 4))) static bool refuse(struct dc_ws_refusal *r,
+                                                         const char *reason, const char *fmt,
+                                                         ...)
+{
+    va_list args;
+
+    r->reason = reason;
+    va_start(args, fmt);
+    (void)vsnprintf(r->message, sizeof r->message, fmt, args);
+    va_end(args);
+    return false;
+}
+
+/* --- Choosing snapshot classes and group snapshots --- */
+
+static bool is_default(const json_t *class, const char *note)
+{
+    const char *value = dc_json_annotation(class, note);
+
+    return value && strcmp(value, "true") == 0;
+}
+
+/*
+ * Returns the name of the driver's only snapshot class, or else of its only default class
+ * (annotation `note` is "true"), or NULL. *ret_count is the number of classes for the driver.
+ */
+static const char *find_class(const json_t *classes, const char *driver, const char *note,
+                              size_t *ret_count)
+{
+    const char *any = NULL, *chosen = NULL;
+    size_t i, count = 0, defaults = 0;
+    const json_t *class;
+
+    json_array_foreach (classes, i, class) {
+        if (!dc_json_text_is(class, "driver", driver))
+            continue;
+        any = dc_json_str(class, "metadata.name");
+        count++;
+        if (is_default(class, note)) {
+            chosen = any;
+            defaults++;
+        }
+    }
+    *ret_count = count;
+    return count == 1 ? any : defaults == 1 ? chosen : NULL;
+}
+
+static json_t *make_no_group(const char *reason, json_t *message)
+{
+    return json_pack("{sb ss so}", "used", false, "reason", reason, "message", message);
+}
+
+/* Returns the CSI driver that all volumes share, or NULL if they differ. */
+static const char *find_driver(const json_t *volumes, const json_t *found)
+{
+    const char *driver = NULL;
+    const json_t *volume;
+    size_t i;
+
+    json_array_foreach (volumes, i, volume) {
+        const char *claim = dc_json_text_or_empty(volume, "claimName");
+        const char *own =
+            dc_json_text_or_empty(json_object_get(found, claim), "spec.csi.driver");
+
+        if (driver && strcmp(driver, own) != 0)
+            return NULL;
+        driver = own;
+    }
+    return driver;
+}
+
+json_t *dc_ws_group_choose(const json_t *snapshot, const json_t *volumes,
+                           const struct dc_ws_findings *f)
+{
+    const char *driver = find_driver(volumes, f->volumes), *class;
+    size_t count;
+
+    if (json_array_size(volumes) < 2)
+        return make_no_group("OneVolume", json_string("there is only one volume"));
+    if (!f->group_classes)
+        return make_no_group("NoVolumeGroupSnapshots",
+                             json_string("the cluster has no VolumeGroupSnapshots "
+                                         "(" DC_GROUP_SNAPSHOTS "/v1)"));
+    if (!driver)
+        return make_no_group("SeveralDrivers",
+                             json_string("the volumes belong to several drivers"));
+    class = find_class(f->group_classes, driver, NOTE_DEFAULT_GROUP_CLASS, &count);
+    if (!class && count == 0)
+        return make_no_group("NoGroupSnapshotClass",
+                             json_sprintf("there is no VolumeGroupSnapshotClass for the driver "
+                                          "%s; if it supports them, create one",
+                                          driver));
+    if (!class)
+        return make_no_group(
+            "SeveralGroupSnapshotClasses",
+            json_sprintf("the driver %s has %zu VolumeGroupSnapshotClasses; set the "
+                         "annotation " NOTE_DEFAULT_GROUP_CLASS ": \"true\" on one of them",
+                         driver, count));
+    return json_pack("{sb so ss}", "used", true, "name",
+                     json_sprintf("workloadsnapshot-%s", dc_uid(snapshot)),
+                     "volumeGroupSnapshotClassName", class);
+}
+
+/* --- Recording each PVC --- */
+
+static bool check_claim(const json_t *claim, const char *name, struct dc_ws_refusal *r)
+{
+    if (!claim)
+        return refuse(r, "ClaimNotFound",
+                      "PVC %s does not exist; create it, then create the snapshot again", name);
+    if (dc_json_is_deleting(claim))
+        return refuse(r, "ClaimNotReady",
+                      "PVC %s is being deleted; create the snapshot again when it is gone",
+                      name);
+    if (!dc_json_text_is(claim, "status.phase", "Bound"))
+        return refuse(r, "ClaimNotReady",
+                      "PVC %s has no volume yet; create the snapshot again when it is Bound",
+                      name);
+    return true;
+}
+
+/*
+ * Returns the annotations worth restoring, or NULL if there are none. Omits those about how the
+ * original was bound, applied or populated.
+ */
+static json_t *record_notes(const json_t *object)
+{
+    static const char *const prefixes[] = {
+        "pv.kubernetes.io/", "volume.kubernetes.io/", "volume.beta.kubernetes.io/",
+        DC_PREFIX,           "cdi.kubevirt.io/",      DC_NOTE_MANIFEST};
+    dc_autojson json_t *notes = json_object();
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (dc_json_at(object, "metadata.annotations"), key, value) {
+        bool is_kept = true;
+
+        for (size_t i = 0; i < DC_LEN(prefixes); i++)
+            is_kept = is_kept && strncmp(key, prefixes[i], strlen(prefixes[i])) != 0;
+        if (is_kept || strcmp(key, DC_NOTE_CDI_CONTENT) == 0)
+            (void)json_object_set(notes, key, value);
+    }
+    return json_object_size(notes) > 0 ? dc_steal(notes) : NULL;
+}
+
+/*
+ * Returns the volume's lineage (ancestry record), or NULL if unknown. An Import stores it on
+ * the PV; a recovery or WorkloadRestore stores it on the PVC. Any other volume starts a new
+ * lineage.
+ */
+static json_t *record_lineage(const json_t *claim, const json_t *volume)
+{
+    const char *recorded = dc_json_annotation(volume, DC_NOTE_LINEAGE);
+    struct dc_lineage l =
+        dc_lineage_parse(recorded ? recorded : dc_json_annotation(claim, DC_NOTE_LINEAGE));
+    char text[DC_LINEAGE_SIZE];
+
+    if (!l.line[0])
+        (void)snprintf(l.line, sizeof l.line, "%s", dc_uid(volume));
+    return l.line[0] ? json_string(dc_lineage_format(&l, text)) : NULL;
+}
+
+/*
+ * Returns the PVC's annotations plus its lineage. If a DataVolume owns the PVC, adds the
+ * annotation that makes it adopt the restored PVC instead of populating it again.
+ */
+static json_t *record_claim_notes(const json_t *claim, const json_t *volume)
+{
+    const json_t *owner = dc_find_owner(claim, "DataVolume");
+    json_t *notes = record_notes(claim), *lineage = record_lineage(claim, volume);
+
+    if ((owner || lineage) && !notes)
+        notes = json_object();
+    if (lineage)
+        (void)dc_json_put(notes, DC_NOTE_LINEAGE, lineage);
+    if (owner)
+        (void)json_object_set(notes, DC_NOTE_CDI_POPULATED_FOR, json_object_get(owner, "name"));
+    return notes;
+}
+
+/*
+ * Returns the PVC's labels without the temporary group snapshot labels, or NULL if it has none.
+ */
+static json_t *record_claim_labels(const json_t *claim)
+{
+    json_t *labels = json_copy(dc_json_at(claim, "metadata.labels"));
+    const char *key;
+    json_t *value;
+    void *next;
+
+    json_object_foreach_safe (labels, next, key, value)
+        if (strncmp(key, DC_WS_LABEL_GROUP, strlen(DC_WS_LABEL_GROUP)) == 0)
+            (void)json_object_del(labels, key);
+    return labels;
+}
+
+/* Builds the manifest from which a restore recreates the PVC. */
+static json_t *record_claim(const json_t *claim, const json_t *volume)
+{
+    dc_autojson json_t *spec = json_deep_copy(dc_json_at(claim, "spec"));
+
+    (void)json_object_del(spec, "volumeName"); /* May be absent. */
+    (void)json_object_del(spec, "dataSource");
+    if (!dc_ws_declared_source(claim))
+        (void)json_object_del(spec, "dataSourceRef");
+    return json_pack("{s{so* so*} sO}", "metadata", "labels", record_claim_labels(claim),
+                     "annotations", record_claim_notes(claim, volume), "spec", spec);
+}
+
+__attribute__((format(printf, 4, 5))) static bool exclude(json_t *status, const char *name,
+                                                          const char *reason, const char *fmt,
+                                                          ...)
+{
+    char message[DC_WS_TEXT_SIZE];
+    va_list args;
+
+    va_start(args, fmt);
+    (void)vsnprintf(message, sizeof message, fmt, args);
+    va_end(args);
+    return dc_json_append(
+        status, "excludedVolumes",
+        json_pack("{ss ss ss}", "name", name, "reason", reason, "message", message));
+}
+
+static bool add_volume(json_t *status, const json_t *snapshot, const json_t *claim,
+                       const json_t *volume, const json_t *classes, struct dc_ws_refusal *r)
+{
+    const char *name = dc_name(claim);
+    const char *driver = dc_json_str(volume, "spec.csi.driver");
+    char snapshot_name[DC_WS_NAME_SIZE];
+    const char *class;
+    size_t count;
+
+    if (!driver)
+        return exclude(status, name, "NoCSIDriver",
+                       "volume %s has no CSI driver, so it does not support snapshots",
+                       dc_json_text_or_empty(claim, "spec.volumeName"));
+    class = find_class(classes, driver, NOTE_DEFAULT_CLASS, &count);
+    if (!class && count == 0)
+        return exclude(status, name, "NoSnapshotClass",
+                       "there is no VolumeSnapshotClass for the driver %s; if the driver "
+                       "supports snapshots, create one",
+                       driver);
+    if (!class)
+        return refuse(r, "SeveralSnapshotClasses",
+                      "the driver %s has %zu VolumeSnapshotClasses; set the "
+                      "annotation " NOTE_DEFAULT_CLASS
+                      ": \"true\" on one of them, and create the snapshot again",
+                      driver, count);
+    return dc_json_append(status, "volumes",
+                          json_pack("{ss ss ss sb so}", "claimName", name, "volumeSnapshotName",
+                                    dc_ws_volume_snapshot_name(snapshot, name, snapshot_name),
+                                    "volumeSnapshotClassName", class, "readyToUse", false,
+                                    "claim", record_claim(claim, volume)));
+}
+
+/*
+ * A PVC that stays Pending has no data, and must not stop the scheduled snapshots of the
+ * others.
+ */
+static bool is_stuck(const json_t *status, const json_t *snapshot, const json_t *claim)
+{
+    return claim && !dc_json_str(claim, "spec.volumeName") &&
+           dc_json_label(snapshot, DC_LABEL_SCHEDULE) &&
+           dc_time_s(status, "startTime") - dc_time_s(claim, "metadata.creationTimestamp") >
+               PENDING_S;
+}
+
+static bool add_volumes(json_t *status, const json_t *snapshot, const json_t *names,
+                        const struct dc_ws_findings *f, struct dc_ws_refusal *r)
+{
+    const json_t *name;
+    size_t i;
+
+    json_array_foreach (names, i, name) {
+        const char *claim_name = json_string_value(name);
+        const json_t *claim = dc_json_find(f->claims, "metadata.name", claim_name);
+
+        if (is_stuck(status, snapshot, claim)) {
+            if (!exclude(status, claim_name, "ClaimNotReady",
+                         "the PVC has never been bound. Check its events, or delete it"))
+                return false;
+            continue;
+        }
+        if (!check_claim(claim, claim_name, r) ||
+            !add_volume(status, snapshot, claim, json_object_get(f->volumes, claim_name),
+                        f->classes, r))
+            return false;
+    }
+    return true;
+}
+
+/* --- Recording the workload and its pods --- */
+
+static json_t *record_workload(const json_t *workload)
+{
+    return json_pack("{sO sO s{sO sO* so*} sO}", "apiVersion",
+                     json_object_get(workload, "apiVersion"), "kind",
+                     json_object_get(workload, "kind"), "metadata", "name",
+                     dc_json_at(workload, "metadata.name"), "labels",
+                     dc_json_at(workload, "metadata.labels"), "annotations",
+                     record_notes(workload), "spec", json_object_get(workload, "spec"));
+}
+
+/*
+ * Counts the pods that use any of the volumes but have no pre hook. *ret_name is the name of
+ * one of them.
+ */
+static size_t count_users(const json_t *status, const json_t *pods, const char **ret_name)
+{
+    const json_t *pod, *volume;
+    size_t i, j, count = 0;
+
+    json_array_foreach (pods, i, pod) {
+        const char *name = dc_name(pod);
+        bool uses = false;
+
+        json_array_foreach (json_object_get(status, "volumes"), j, volume)
+            uses = uses || dc_ws_pod_uses(pod, dc_json_text_or_empty(volume, "claimName"));
+        if (!uses || dc_json_find(json_object_get(status, "preHooks"), "podName", name))
+            continue;
+        *ret_name = name;
+        count++;
+    }
+    return count;
+}
+
+/* Stores the pods' hooks in status[member], unless there are none. */
+static bool add_hooks(json_t *status, const json_t *pods, const char *when, const char *member)
+{
+    dc_autojson json_t *hooks =
+        dc_ws_find_hooks(pods, json_object_get(status, "volumes"), when);
+
+    return hooks &&
+           (json_array_size(hooks) == 0 || json_object_set(status, member, hooks) == 0);
+}
+
+static bool add_indication(json_t *status, const char *indication, json_t *message)
+{
+    return dc_json_append(status, "sourceIndications",
+                          json_pack("{ss so}", "indication", indication, "message", message));
+}
+
+static bool add_indications(json_t *status, const json_t *pods)
+{
+    bool together = dc_json_bool(status, "volumeGroupSnapshot.used");
+    size_t hooks = json_array_size(json_object_get(status, "preHooks"));
+    size_t excluded = json_array_size(json_object_get(status, "excludedVolumes"));
+    const char *name = "";
+    size_t users = count_users(status, pods, &name);
+
+    if (users > 0 &&
+        !add_indication(
+            status, "Online",
+            json_sprintf("%s%s: each volume is crash-consistent%s", name,
+                         users > 1 ? " and other pods use the volumes" : " uses the volumes",
+                         together ? ""
+                                  : ", and their snapshots are taken one after the other")))
+        return false;
+    if (hooks > 0 &&
+        !add_indication(
+            status, "Hooks",
+            json_sprintf("pods in which a hook flushes the data before the snapshot: %zu",
+                         hooks)))
+        return false;
+    return excluded == 0 ||
+           add_indication(status, "PartialSnapshot",
+                          json_sprintf("volumes that are not in this snapshot: %zu; see "
+                                       "excludedVolumes",
+                                       excluded));
+}
+
+/* --- The complete status --- */
+
+static bool check_volumes(const json_t *status, const char *source, size_t found,
+                          struct dc_ws_refusal *r)
+{
+    const json_t *excluded = json_array_get(json_object_get(status, "excludedVolumes"), 0);
+
+    if (found > DC_WS_VOLUMES)
+        return refuse(r, "TooManyVolumes",
+                      "%s has more than %d PVCs; take several snapshots, each with a selector",
+                      source, DC_WS_VOLUMES);
+    if (json_array_size(json_object_get(status, "volumes")) > 0)
+        return true;
+    if (excluded)
+        return refuse(r, "NoVolumes", "no volume of %s can be snapshotted; %s: %s", source,
+                      dc_json_text_or_empty(excluded, "name"),
+                      dc_json_text_or_empty(excluded, "message"));
+    return refuse(r, "NoVolumes", "%s has no PVCs; expected at least one", source);
+}
+
+/*
+ * Records referenced Secrets, ConfigMaps and ServiceAccounts by name only. Their contents would
+ * be visible to anyone who can read the snapshot.
+ */
+static bool add_references(json_t *status, const json_t *workload)
+{
+    dc_autojson json_t *references = dc_ws_find_references(workload);
+
+    if (json_array_size(references) == 0)
+        return references != NULL;
+    return json_object_set(status, "references", references) == 0 &&
+           add_indication(status, "ReferencesNotIncluded",
+                          json_sprintf("Secrets, ConfigMaps and ServiceAccounts that the "
+                                       "workload needs, but that the snapshot records only by "
+                                       "name: %zu; back them up yourself, see references",
+                                       json_array_size(references)));
+}
+
+/*
+ * Records the hooks that quiesce the pods or VM, and indications of how consistent the snapshot
+ * is.
+ */
+static bool add_users(json_t *status, const json_t *snapshot, const struct dc_ws_findings *f)
+{
+    bool is_machine =
+        dc_json_text_is(f->workload, "kind", dc_kube_resource(DC_KUBE_VIRTUALMACHINE)->kind);
+    dc_autojson json_t *pods = dc_ws_pods_beside(f->pods, is_machine ? f->workload : NULL);
+
+    if (is_machine)
+        return pods && add_indications(status, pods) &&
+               dc_ws_add_machine(status, f->workload, f->instance,
+                                 dc_json_int(snapshot, "spec.freezeTimeoutSeconds")) &&
+               dc_ws_add_revisions(status, f->workload, f->revisions);
+    return pods && add_hooks(status, pods, "pre", "preHooks") &&
+           add_hooks(status, pods, "post", "postHooks") && add_indications(status, pods);
+}
+
+json_t *dc_ws_begin(const json_t *snapshot, const struct dc_ws_volumes *found,
+                    const struct dc_ws_findings *f, const char *now,
+                    struct dc_ws_refusal *refusal)
+{
+    dc_autojson json_t *status =
+        json_pack("{ss sb ss}", "phase", "InProgress", "readyToUse", false, "startTime", now);
+    size_t n = json_array_size(found->claims);
+    char source[DC_WS_SOURCE_SIZE];
+
+    refusal->reason = NULL;
+    (void)dc_ws_source_text(dc_json_at(snapshot, "spec.source"), source);
+    if (!status || (json_array_size(found->excluded) > 0 &&
+                    !dc_json_put(status, "excludedVolumes", json_deep_copy(found->excluded))))
+        return NULL;
+    if ((n <= DC_WS_VOLUMES && !add_volumes(status, snapshot, found->claims, f, refusal)) ||
+        !check_volumes(status, source, n, refusal) ||
+        !dc_json_put(status, "volumeGroupSnapshot",
+                     dc_ws_group_choose(snapshot, json_object_get(status, "volumes"), f)) ||
+        !add_users(status, snapshot, f))
+        return NULL;
+    if (!add_references(status, f->workload))
+        return NULL;
+    if (f->workload && (!dc_json_put(status, "sourceUID", json_string(dc_uid(f->workload))) ||
+                        !dc_json_put(status, "workload", record_workload(f->workload))))
+        return NULL;
+    return dc_steal(status);
+}

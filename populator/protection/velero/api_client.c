@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * velero/api_client.c - a minimal API client that opens one connection per request.
+ *
+ * The plugin is statically linked, so it cannot use populator/kube, which needs libcurl.
+ */
+#include "velero/api_client.h"
+
+#include <fcntl.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "base/crypto/pem.h"
+#include "base/system/files.h"
+#include "base/text/buf.h"
+
+#define TIMEOUT_S 10
+/* Ample: a PVC has one PodVolumeBackup of about 2 KiB per retained backup. */
+#define ANSWER_MAX (4u << 20)
+#define TOKEN_MAX  65536
+
+static void free_context_at(SSL_CTX **ctx)
+{
+    SSL_CTX_free(*ctx);
+}
+
+static void free_chain_at(BIO **bio)
+{
+    BIO_free_all(*bio);
+}
+
+struct dc_velero_account dc_velero_account_of_pod(void)
+{
+    const char *dir = getenv("DECANT_VELERO_ACCOUNT");
+
+    return (struct dc_velero_account){
+        .host = getenv("KUBERNETES_SERVICE_HOST"),
+        .port = getenv("KUBERNETES_SERVICE_PORT"),
+        .dir = dir ? dir : "/var/run/secrets/kubernetes.io/serviceaccount",
+    };
+}
+
+/* --- One request --- */
+
+/* Fails with OpenSSL's error text, and clears its error queue. */
+static int fail_tls(struct dc_err *err, const struct dc_velero_account *a, const char *what)
+{
+    const char *reason = ERR_reason_error_string(ERR_peek_last_error());
+
+    ERR_clear_error();
+    return dc_fail(err, DC_UNAVAILABLE, 0, "%s %s:%s: %s", what, a->host, a->port,
+                   reason ? reason : "the connection ended");
+}
+
+static int make_context(const struct dc_velero_account *a, SSL_CTX **ret, struct dc_err *err)
+{
+    dc_autofree char *ca = dc_asprintf("%s/ca.crt", a->dir);
+    DC_AUTO(free_context_at) SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
+
+    if (!ctx || !ca)
+        return dc_fail(err, DC_NO_MEMORY, 0, "TLS");
+    if (SSL_CTX_load_verify_file(ctx, ca) != 1) {
+        ERR_clear_error();
+        return dc_fail(err, DC_NOT_FOUND, 0, "%s has no certificates", ca);
+    }
+    SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
+    X509_VERIFY_PARAM *who = SSL_CTX_get0_param(ctx);
+    if (X509_VERIFY_PARAM_set1_ip_asc(who, a->host) != 1 &&
+        X509_VERIFY_PARAM_set1_host(who, a->host, 0) != 1)
+        return dc_fail(err, DC_BAD_INPUT, 0, "%s is not a host", a->host);
+    ERR_clear_error();
+    *ret = dc_steal(ctx);
+    return 0;
+}
+
+static int connect_to(const struct dc_velero_account *a, SSL_CTX *ctx, BIO **ret,
+                      struct dc_err *err)
+{
+    const struct timeval patience = {.tv_sec = TIMEOUT_S};
+    DC_AUTO(free_chain_at) BIO *bio = BIO_new_ssl_connect(ctx);
+
+    if (!bio)
+        return dc_fail(err, DC_NO_MEMORY, 0, "TLS");
+    (void)BIO_set_conn_hostname(bio, a->host);
+    (void)BIO_set_conn_port(bio, a->port);
+    if (BIO_do_connect_retry(bio, TIMEOUT_S, -1) != 1)
+        return fail_tls(err, a, "connect to");
+    int fd = (int)BIO_get_fd(bio, NULL);
+    (void)BIO_socket_nbio(fd, 0); /* BIO_do_connect_retry() made the socket non-blocking. */
+    (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+    *ret = dc_steal(bio);
+    return 0;
+}
+
+/* Follows symbolic links, because a pod's token file is one. */
+static int read_token(const struct dc_velero_account *a, char **ret, struct dc_err *err)
+{
+    dc_autofree char *path = dc_asprintf("%s/token", a->dir);
+    dc_autofree char *token = calloc(1, TOKEN_MAX + 1);
+    dc_autoclose int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+
+    if (!token || fd < 0 || dc_file_read_at(fd, token, TOKEN_MAX, 0) == 0)
+        return dc_fail(err, DC_NOT_FOUND, 0, "%s has no token of a service account", a->dir);
+    token[strcspn(token, "\r\n")] = '\0';
+    *ret = dc_steal(token);
+    return 0;
+}
+
+/* Uses HTTP/1.0, so the response is not chunked and ends when the connection closes. */
+static int exchange(const struct dc_velero_account *a, BIO *bio, const char *path,
+                    struct dc_buf *answer, struct dc_err *err)
+{
+    dc_autofree char *token = NULL;
+    char bytes[16384];
+    int n;
+
+    if (read_token(a, &token, err) != 0)
+        return -1;
+    if (BIO_printf(bio,
+                   "GET %s HTTP/1.0\r\nHost: %s\r\nAccept: application/json\r\n"
+                   "Authorization: Bearer ",
+                   path, a->host) <= 0 ||
+        BIO_puts(bio, token) <= 0 || BIO_puts(bio, "\r\n\r\n") <= 0)
+        return fail_tls(err, a, "write to");
+    while ((n = BIO_read(bio, bytes, sizeof bytes)) > 0)
+        if (!dc_buf_add(answer, bytes, (size_t)n))
+            return dc_fail(err, DC_EXHAUSTED, 0, "%s: the answer has more than %u bytes", path,
+                           ANSWER_MAX);
+    return answer->len > 0 ? 0 : fail_tls(err, a, "read from");
+}
+
+static int read_list(const struct dc_velero_account *a, const char *path, json_t **ret,
+                     struct dc_err *err)
+{
+    DC_AUTO(free_context_at) SSL_CTX *ctx = NULL;
+    DC_AUTO(free_chain_at) BIO *bio = NULL;
+    dc_autobuf struct dc_buf answer = DC_BUF(ANSWER_MAX);
+
+    if (make_context(a, &ctx, err) != 0 || connect_to(a, ctx, &bio, err) != 0 ||
+        exchange(a, bio, path, &answer, err) != 0)
+        return -1;
+    const char *body = strstr(answer.data, "\r\n\r\n");
+    const char *status = strchr(answer.data, ' ');
+    if (!body || !status || strncmp(status, " 200 ", 5) != 0)
+        return dc_fail(err, DC_UNAVAILABLE, 0, "GET %s: %.*s", path,
+                       (int)strcspn(answer.data, "\r\n"), answer.data);
+    body += 4;
+    return dc_json_parse(body, answer.len - (size_t)(body - answer.data), ret, err);
+}
+
+/* --- Queries --- */
+
+bool dc_velero_has_files(const json_t *list, const char *backup)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (json_object_get(list, "items"), i, item)
+        if (dc_json_text_is(item, "spec.tags.backup", backup))
+            return true;
+    return false;
+}
+
+bool dc_velero_has_volume(const json_t *list)
+{
+    const json_t *volume = json_array_get(json_object_get(list, "items"), 0);
+    bool goes = dc_json_text_is(volume, "status.phase", "Released") &&
+                dc_json_text_is(volume, "spec.persistentVolumeReclaimPolicy", "Delete");
+
+    return volume && !goes && !dc_json_is_deleting(volume);
+}
+
+/*
+ * Lists the path formed by the four strings. `ns` and `value` are untrusted, and are escaped.
+ */
+static int read_selected(const struct dc_velero_account *a, const char *before, const char *ns,
+                         const char *between, const char *value, json_t **ret,
+                         struct dc_err *err)
+{
+    dc_autobuf struct dc_buf path = DC_BUF(4096);
+
+    if (!dc_buf_adds(&path, before) || !dc_buf_add_escaped(&path, ns, "") ||
+        !dc_buf_adds(&path, between) || !dc_buf_add_escaped(&path, value, ""))
+        return dc_fail(err, DC_BAD_INPUT, 0, "the names in the backup are too long");
+    return read_list(a, path.data, ret, err);
+}
+
+static int check_account(const struct dc_velero_account *account, struct dc_err *err)
+{
+    if (!account->host || !account->port)
+        return dc_fail(err, DC_NOT_FOUND, 0,
+                       "KUBERNETES_SERVICE_HOST and _PORT are not set, as they are in pods");
+    return 0;
+}
+
+int dc_velero_read_claim(const struct dc_velero_account *account, const json_t *claim,
+                         json_t **ret, struct dc_err *err)
+{
+    dc_autojson json_t *list = NULL;
+
+    if (check_account(account, err) != 0 ||
+        read_selected(account, "/api/v1/namespaces/",
+                      dc_json_text_or_empty(claim, "metadata.namespace"),
+                      "/persistentvolumeclaims?fieldSelector=metadata.name%3D",
+                      dc_json_text_or_empty(claim, "metadata.name"), &list, err) != 0)
+        return -1;
+    *ret = json_incref(json_array_get(json_object_get(list, "items"), 0));
+    if (*ret) /* List items have no `kind` field. */
+        (void)json_object_set_new(*ret, "kind", json_string("PersistentVolumeClaim"));
+    return 0;
+}
+
+static int list_volume(const struct dc_velero_account *account, const json_t *claim,
+                       json_t **ret, struct dc_err *err)
+{
+    return read_selected(account, "/api/v1/persistentvolumes", "",
+                         "?fieldSelector=metadata.name%3D",
+                         dc_json_text_or_empty(claim, "spec.volumeName"), ret, err);
+}
+
+int dc_velero_read_volume(const struct dc_velero_account *account, const json_t *claim,
+                          json_t **ret, struct dc_err *err)
+{
+    dc_autojson json_t *list = NULL;
+
+    if (check_account(account, err) != 0 || list_volume(account, claim, &list, err) != 0)
+        return -1;
+    *ret = json_incref(json_array_get(json_object_get(list, "items"), 0));
+    return 0;
+}
+
+int dc_velero_ask_cluster(const struct dc_velero_account *account, const json_t *from_backup,
+                          const json_t *restore, enum dc_velero_data *ret, struct dc_err *err)
+{
+    dc_autojson json_t *files = NULL, *volumes = NULL;
+
+    if (check_account(account, err) != 0)
+        return -1;
+    if (read_selected(account, "/apis/velero.io/v1/namespaces/",
+                      dc_json_text_or_empty(restore, "metadata.namespace"),
+                      "/podvolumebackups?labelSelector=velero.io%2Fpvc-uid%3D",
+                      dc_json_text_or_empty(from_backup, "metadata.uid"), &files, err) != 0 ||
+        list_volume(account, from_backup, &volumes, err) != 0)
+        return -1;
+    if (dc_velero_has_files(files, dc_json_text_or_empty(restore, "spec.backupName")))
+        *ret = DC_VELERO_FILES;
+    else
+        *ret = dc_velero_has_volume(volumes) ? DC_VELERO_VOLUME : DC_VELERO_NO_DATA;
+    return 0;
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * velero/related_objects.c - finds the objects that a PVC, DataVolume or source depends on.
+ * Field names are defined in deploy/crds.
+ */
+#include "velero/related_objects.h"
+
+#include <string.h>
+
+#include "base/num.h"
+#include "kube/object.h"
+#include "kube/resource.h"
+#include "runtime/names.h"
+
+static bool add_object(json_t *list, const char *group, const char *resource, const char *ns,
+                       const char *name)
+{
+    if (!name || !name[0])
+        return true;
+    return json_array_append_new(list, json_pack("{ss ss ss ss}", "group", group, "resource",
+                                                 resource, "namespace", ns, "name", name)) == 0;
+}
+
+static const char *ns_of(const json_t *object)
+{
+    return dc_json_text_or_empty(object, "metadata.namespace");
+}
+
+/* --- PVCs --- */
+
+bool dc_velero_is_passing_source(const char *name)
+{
+    const size_t prefix = strlen(DC_DATAVOLUME_SOURCE_PREFIX), uid = 36;
+
+    /* Require a UID, because a user may name an Import "datavolume-fedora". */
+    return strncmp(name, DC_DATAVOLUME_SOURCE_PREFIX, prefix) == 0 &&
+           strlen(name + prefix) == uid && strspn(name + prefix, "0123456789abcdef-") == uid;
+}
+
+const char *dc_velero_datavolume_of(const json_t *claim)
+{
+    const char *name = dc_json_str(dc_find_owner(claim, "DataVolume"), "name");
+
+    /* A DataVolume with a different name would never recreate this PVC. */
+    return name && dc_json_text_is(claim, "metadata.name", name) ? name : NULL;
+}
+
+json_t *dc_velero_source_of(const json_t *claim)
+{
+    static const char *const kinds[][2] = {
+        {"Import", "imports"}, {"Clone", "clones"}, {"Upload", "uploads"}};
+    const char *ns = dc_json_str(claim, "spec.dataSourceRef.namespace");
+
+    if (!dc_json_text_is(claim, "spec.dataSourceRef.apiGroup", DC_KUBE_GROUP))
+        return NULL;
+    for (size_t i = 0; i < DC_LEN(kinds); i++)
+        if (dc_json_text_is(claim, "spec.dataSourceRef.kind", kinds[i][0]))
+            return json_pack("{ss ss ss ss}", "group", DC_KUBE_GROUP, "resource", kinds[i][1],
+                             "namespace", ns ? ns : ns_of(claim), "name",
+                             dc_json_text_or_empty(claim, "spec.dataSourceRef.name"));
+    return NULL;
+}
+
+static bool add_of_claim(const json_t *claim, json_t *list)
+{
+    json_t *source = dc_velero_source_of(claim);
+
+    if (!source)
+        return true;
+    if (!add_object(list, "cdi.kubevirt.io", "datavolumes", ns_of(claim),
+                    dc_velero_datavolume_of(claim)))
+        return false;
+    if (dc_velero_is_passing_source(dc_json_text_or_empty(source, "name"))) {
+        json_decref(source);
+        return true;
+    }
+    return json_array_append_new(list, source) == 0;
+}
+
+static bool add_of_datavolume(const json_t *dv, json_t *list)
+{
+    return add_object(list, "", "persistentvolumeclaims", ns_of(dv),
+                      dc_json_str(dv, "metadata.name"));
+}
+
+/* --- Sources --- */
+
+static bool add_of_sources(const json_t *spec, const char *ns, json_t *list)
+{
+    const char *kind;
+    const json_t *source, *name;
+    size_t i;
+
+    /* Visit every spec field. Those that are not sources have none of these references. */
+    json_object_foreach ((json_t *)spec, kind, source) {
+        if (!add_object(list, "", "secrets", ns, dc_json_str(source, "secretRef")) ||
+            !add_object(list, "", "serviceaccounts", ns,
+                        dc_json_str(source, "serviceAccountName")) ||
+            !add_object(list, "", "configmaps", ns, dc_json_str(source, "certConfigMap")))
+            return false;
+        json_array_foreach (json_object_get(source, "secretExtraHeaders"), i, name)
+            if (!add_object(list, "", "secrets", ns, json_string_value(name)))
+                return false;
+    }
+    return true;
+}
+
+static bool add_of_import(const json_t *import, json_t *list)
+{
+    const json_t *folder;
+    size_t i;
+
+    json_array_foreach (dc_json_at(import, "spec.folders"), i, folder)
+        if (!add_of_sources(folder, ns_of(import), list))
+            return false;
+    return add_of_sources(dc_json_at(import, "spec"), ns_of(import), list);
+}
+
+static bool add_of_clone(const json_t *clone, json_t *list)
+{
+    bool snapshot = dc_json_text_is(clone, "spec.source.kind", "VolumeSnapshot");
+    const char *ns = dc_json_str(clone, "spec.source.namespace");
+
+    return add_object(list, snapshot ? DC_SNAPSHOT_GROUP : "",
+                      snapshot ? "volumesnapshots" : "persistentvolumeclaims",
+                      ns ? ns : ns_of(clone), dc_json_str(clone, "spec.source.name"));
+}
+
+json_t *dc_velero_related(const json_t *object)
+{
+    static const struct {
+        const char *group, *kind;
+        bool (*add)(const json_t *object, json_t *list);
+    } kinds[] = {
+        {"", "PersistentVolumeClaim", add_of_claim},
+        {"cdi.kubevirt.io/", "DataVolume", add_of_datavolume},
+        {DC_KUBE_GROUP "/", "Import", add_of_import},
+        {DC_KUBE_GROUP "/", "Clone", add_of_clone},
+    };
+    const char *version = dc_json_text_or_empty(object, "apiVersion");
+    json_t *list = json_array();
+    bool ok = list != NULL;
+
+    for (size_t i = 0; i < DC_LEN(kinds); i++)
+        if (dc_json_text_is(object, "kind", kinds[i].kind) &&
+            strncmp(version, kinds[i].group, strlen(kinds[i].group)) == 0)
+            ok = ok && kinds[i].add(object, list);
+    if (!ok)
+        json_decref(list);
+    return ok ? list : NULL;
+}

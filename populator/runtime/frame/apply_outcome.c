@@ -1,0 +1,531 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * runtime/frame/apply_outcome.c - applies the outcome of one reconcile (a "turn") step by step,
+ * classifies the responses, and requeues the object.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/crypto/hash.h"
+#include "base/num.h"
+#include "base/time/backoff.h"
+#include "decant/log.h"
+#include "runtime/certs/cert_secrets.h"
+#include "runtime/frame/health.h"
+#include "runtime/frame/work_queue.h"
+#include "runtime/process/runtime.h"
+
+#define RESYNC_MS 600000
+#define JOB_MS    600000
+
+/*
+ * Minimum interval between one object's writes after an initial burst, in case something else
+ * reverts each of them.
+ */
+#define PACE_MS  250
+#define BURST_MS (40 * (uint64_t)PACE_MS)
+
+static const struct dc_backoff after_failure = {.base_ms = 50, .cap_ms = 30000};
+/* Backoff after a conflict. The first delay exceeds the lag of any healthy watch. */
+static const struct dc_backoff after_overtaking = {.base_ms = 1000, .cap_ms = 30000};
+
+enum stage { ADD_FINALIZER, WRITE_STATUS, SEND_REQUESTS, REMOVE_FINALIZER, ENDED };
+
+struct call {
+    struct dc_turn *turn;
+    struct dc_kube_call *call; /* NULL unless the request is in flight. */
+    char version[24]; /* The object's cached resourceVersion when the request was sent. */
+};
+
+struct dc_turn {
+    struct dc_entry_head *entry;
+    struct dc_outcome out;
+    json_t *object; /* The reconciled object, as returned by the last write. */
+    enum stage stage;
+    struct dc_kube_request own; /* The runtime's own request for the finalizer or the status. */
+    struct call own_call, *calls;
+    struct dc_answer *answers; /* NULL if the requests were not sent. */
+    size_t waiting;            /* Number of unfinished requests and jobs. */
+    bool job_runs;
+    bool progressed; /* A request or job completed, so reconcile again immediately. */
+    bool changed;    /* A write has changed an object. */
+    bool overtaken;  /* Another writer came first, or a write changed nothing. */
+    bool stopped;    /* Skip the remaining stages. */
+    struct dc_err failure;
+};
+
+static struct dc_work *work_of(const struct dc_turn *t)
+{
+    return t->entry->entries->work;
+}
+
+static const struct dc_reconciler *reconciler_of(const struct dc_turn *t)
+{
+    return t->entry->entries->reconciler;
+}
+
+/* --- Requeueing --- */
+
+const char *dc_entry_key(const struct dc_entry_head *e)
+{
+    return (const char *)e->state + e->entries->reconciler->state_size;
+}
+
+/*
+ * Schedule a reconcile, and arm the timer. Another controller may call this after our
+ * before_sleep() hook has run, and the loop must then not sleep through it.
+ */
+static void queue_entry(struct dc_entry_head *e, uint64_t wait_ms)
+{
+    struct dc_work *w = e->entries->work;
+    const uint64_t now_ms = dc_clock_ms();
+    const uint64_t due_ms =
+        DC_MAX(now_ms + wait_ms, e->paced_ms - DC_MIN(e->paced_ms, BURST_MS));
+
+    dc_due_set(&e->entries->queue, &e->due, due_ms);
+    if (w->timer.armed && w->timer_ms <= due_ms)
+        return;
+    w->timer_ms = due_ms;
+    dc_loop_timer_arm(w->runtime->loop, &w->timer, due_ms - now_ms);
+}
+
+void dc_entry_wake(struct dc_entry_head *e)
+{
+    e->forgotten = false;
+    if (e->busy)
+        e->again = true;
+    else if (!e->due.place || e->due.ms > dc_clock_ms())
+        queue_entry(e, 0);
+}
+
+static void send_event(const struct dc_turn *t, bool warns, const char *reason,
+                       const char *message)
+{
+    struct dc_err ignored = {0};
+
+    if (t->object)
+        (void)dc_kube_event(work_of(t)->runtime->events, t->object,
+                            warns ? DC_KUBE_WARNING : DC_KUBE_NORMAL, reason, message,
+                            &ignored);
+}
+
+static void report_failure(const struct dc_turn *t)
+{
+    const struct dc_reconciler *r = reconciler_of(t);
+    struct dc_entry_head *e = t->entry;
+    const struct dc_field fields[] = {
+        {r->log_key ? r->log_key : "uid", dc_entry_key(e)},
+        {"ns", dc_json_str(t->object, "metadata.namespace")},
+        {"name", dc_json_str(t->object, "metadata.name")},
+        {NULL, NULL},
+    };
+
+    dc_log_err(DC_LOG_WARN, work_of(t)->controller->name,
+               "a step has failed and is tried again later", &t->failure, fields);
+    if (r->failure_event)
+        send_event(t, true, r->failure_event, t->failure.msg);
+    if (!e->trouble)
+        e->trouble = malloc(sizeof *e->trouble);
+    if (e->trouble)
+        *e->trouble = t->failure;
+    e->entries->retries++;
+}
+
+/* Return the next backoff delay, and increment the count of consecutive attempts. */
+static uint64_t back_off(const struct dc_backoff *backoff, uint16_t *in_a_row)
+{
+    const uint64_t wait_ms = dc_backoff_around_ms(backoff, *in_a_row, (uint8_t)arc4random());
+
+    *in_a_row = (uint16_t)DC_MIN(*in_a_row + 1, UINT16_MAX);
+    return wait_ms;
+}
+
+/* Return the delay until the next reconcile, or UINT64_MAX to wait for a change. */
+static uint64_t choose_wait(const struct dc_turn *t)
+{
+    struct dc_entry_head *e = t->entry;
+    uint64_t wait_ms = t->out.finished ? UINT64_MAX : RESYNC_MS;
+
+    /* Back off after a failure even if a change arrived in the meantime. */
+    if (t->failure.kind != DC_OK)
+        wait_ms = back_off(&after_failure, &e->failures);
+    else if (e->again || (t->progressed && !t->overtaken) || e->forgotten)
+        return 0;
+    else if (t->overtaken)
+        wait_ms = back_off(&after_overtaking, &e->overtaken);
+    return t->out.wake_ms ? DC_MIN(wait_ms, t->out.wake_ms) : wait_ms;
+}
+
+static void end_turn(struct dc_turn *t)
+{
+    struct dc_entry_head *e = t->entry;
+    const bool rests = !t->answers && !t->stopped;
+
+    t->stage = ENDED;
+    if (t->changed)
+        e->paced_ms = DC_MAX(e->paced_ms, dc_clock_ms()) + PACE_MS;
+    if (t->failure.kind != DC_OK) {
+        report_failure(t);
+    } else if ((t->changed && !t->overtaken) || rests) {
+        e->failures = e->overtaken = 0;
+        free(dc_steal(e->trouble));
+    }
+    e->forgotten = t->out.forget && !t->stopped && !e->again;
+
+    const uint64_t wait_ms = choose_wait(t);
+    e->busy = e->again = false;
+    if (wait_ms == UINT64_MAX)
+        dc_due_remove(&e->entries->queue, &e->due);
+    else
+        queue_entry(e, wait_ms);
+    if (!t->answers)
+        dc_turn_free(dc_steal(e->turn));
+}
+
+/* --- Handling responses --- */
+
+static void fail_turn(struct dc_turn *t, const struct dc_err *err)
+{
+    if (t->failure.kind == DC_OK)
+        t->failure = *err;
+    t->stopped = true;
+}
+
+/*
+ * Whether the error means that another writer came first. A 404 without a name on a create
+ * means instead that the kind is not served.
+ */
+static bool is_overtaken(const struct dc_kube_request *request,
+                         const struct dc_kube_reply *reply)
+{
+    return reply->answer == DC_KUBE_EXISTS || reply->answer == DC_KUBE_CONFLICT ||
+           (reply->answer == DC_KUBE_NOT_FOUND &&
+            (request->verb != DC_KUBE_CREATE || dc_json_str(reply->body, "details.name")));
+}
+
+/*
+ * Record a response in the cache and in the turn's flags. Returns whether the request changed
+ * an object.
+ */
+static bool sort_answer(const struct call *call, const struct dc_kube_request *request,
+                        const struct dc_kube_reply *reply)
+{
+    struct dc_turn *t = call->turn;
+    const bool reads = request->verb == DC_KUBE_GET || request->verb == DC_KUBE_LIST;
+    const bool changed =
+        dc_caches_learn(work_of(t)->runtime->caches, request, call->version, reply) && !reads &&
+        !request->dry_run &&
+        !(call->version[0] &&
+          dc_json_text_is(reply->body, "metadata.resourceVersion", call->version));
+
+    if (t->stage != SEND_REQUESTS && reply->answer == DC_KUBE_DONE)
+        return changed;
+    if (changed || (reply->answer == DC_KUBE_DONE && (reads || request->dry_run)) ||
+        (reply->answer == DC_KUBE_NOT_FOUND && reads)) {
+        t->progressed = true;
+    } else if (reply->answer == DC_KUBE_DONE) {
+        t->overtaken = true;
+    } else if (t->stage == SEND_REQUESTS && t->out.tolerant &&
+               reply->answer != DC_KUBE_UNKNOWN) {
+        t->progressed = t->stopped = true;
+    } else if (is_overtaken(request, reply)) {
+        t->overtaken = t->stopped = true;
+    } else {
+        fail_turn(t, &reply->err);
+    }
+    t->changed |= changed;
+    return changed;
+}
+
+static void take_stages(struct dc_turn *t);
+
+static void on_own_write(void *arg, const struct dc_kube_reply *reply)
+{
+    struct call *call = arg;
+    struct dc_turn *t = call->turn;
+
+    call->call = NULL;
+    work_of(t)->calls--;
+    if (sort_answer(call, &t->own, reply) && t->stage == WRITE_STATUS && t->out.counted)
+        dc_series_add(t->out.counted, 1);
+    if (reply->answer == DC_KUBE_DONE && reply->body) {
+        json_decref(t->object);
+        t->object = json_incref(reply->body);
+    }
+    t->stage++;
+    take_stages(t);
+}
+
+static void end_one(struct dc_turn *t)
+{
+    if (--t->waiting > 0)
+        return;
+    t->stage++;
+    take_stages(t);
+}
+
+static void on_answer(void *arg, const struct dc_kube_reply *reply)
+{
+    struct call *call = arg;
+    struct dc_turn *t = call->turn;
+    const size_t i = (size_t)(call - t->calls);
+
+    call->call = NULL;
+    work_of(t)->calls--;
+    t->answers[i] = (struct dc_answer){reply->answer, json_incref(reply->body), reply->err};
+    (void)sort_answer(call, &t->out.requests[i], reply);
+    end_one(t);
+}
+
+/* --- Jobs --- */
+
+void dc_job_done(struct dc_side_job *job, const struct dc_err *failure)
+{
+    struct dc_turn *t = job->entry;
+
+    t->job_runs = false;
+    dc_due_remove(&t->entry->entries->queue, &t->entry->due);
+    if (failure)
+        fail_turn(t, failure);
+    else
+        t->progressed = true;
+    end_one(t);
+}
+
+static void drop_job(struct dc_turn *t)
+{
+    t->job_runs = false;
+    t->stopped = true;
+    dc_due_remove(&t->entry->entries->queue, &t->entry->due);
+    t->out.job->clear(t->out.job);
+    free(dc_steal(t->out.job));
+}
+
+static uint64_t job_timeout_ms(const struct dc_side_job *job)
+{
+    return job->timeout_ms ? job->timeout_ms : JOB_MS;
+}
+
+void dc_turn_expire(struct dc_turn *t)
+{
+    struct dc_err err = {0};
+
+    (void)dc_fail(&err, DC_TIMEOUT, 0, "no answer within %" PRIu64 " s",
+                  job_timeout_ms(t->out.job) / 1000);
+    fail_turn(t, &err);
+    drop_job(t);
+    end_one(t);
+}
+
+void dc_turn_interrupt(struct dc_turn *t, bool always)
+{
+    if (!t || !t->job_runs || !(always || t->out.job->interruptible))
+        return;
+    t->progressed = true;
+    drop_job(t);
+    end_one(t);
+}
+
+static void start_job(struct dc_turn *t)
+{
+    struct dc_side_job *job = t->out.job;
+    struct dc_err err = {0};
+
+    job->entry = t;
+    if (job->start(job, work_of(t)->context, &err) != 0) {
+        fail_turn(t, &err);
+        drop_job(t);
+        return;
+    }
+    t->job_runs = true;
+    t->waiting++;
+    queue_entry(t->entry, job_timeout_ms(job));
+}
+
+/* --- The stages. Each returns whether it has started asynchronous work --- */
+
+static int start_call(struct dc_turn *t, struct call *call,
+                      const struct dc_kube_request *request, dc_kube_done_fn *done,
+                      struct dc_err *err)
+{
+    struct dc_work *w = work_of(t);
+
+    call->turn = t;
+    (void)snprintf(call->version, sizeof call->version, "%s",
+                   dc_caches_version(w->runtime->caches, &request->ref));
+    if (dc_kube_start(w->runtime->kube, request, done, call, &call->call, err) != 0) {
+        fail_turn(t, err);
+        return -1;
+    }
+    w->calls++;
+    return 0;
+}
+
+static bool patch_object(struct dc_turn *t, const char *subresource,
+                         struct dc_kube_patch *patch)
+{
+    dc_autojson json_t *body = NULL;
+    struct dc_err err = {0};
+
+    if (dc_kube_patch_take(patch, &body, &err) != 0) {
+        fail_turn(t, &err);
+        return false;
+    }
+    t->own = (struct dc_kube_request){.verb = DC_KUBE_JSON_PATCH,
+                                      .ref = dc_ref_of(reconciler_of(t)->kind, t->object)};
+    t->own.ref.subresource = subresource;
+
+    struct dc_kube_request request = t->own;
+    request.body = body;
+    return start_call(t, &t->own_call, &request, on_own_write, &err) == 0;
+}
+
+static bool change_finalizer(struct dc_turn *t, bool add)
+{
+    if (!t->object || t->out.finalizer != (add ? DC_FINALIZER_ADD : DC_FINALIZER_REMOVE))
+        return false;
+
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
+    const char *finalizer = reconciler_of(t)->finalizer;
+    return (add ? dc_kube_patch_finalizer_add(&p, t->object, finalizer)
+                : dc_kube_patch_finalizer_remove(&p, t->object, finalizer)) &&
+           patch_object(t, NULL, &p);
+}
+
+/*
+ * Write the status with a resourceVersion precondition, so that one computed from a stale cache
+ * cannot overwrite a newer one.
+ */
+static bool write_status(struct dc_turn *t)
+{
+    if (!t->object || !t->out.status || !dc_status_needs_write(t->object, t->out.status))
+        return false;
+
+    DC_AUTO(dc_kube_patch_done) struct dc_kube_patch p = dc_kube_patch();
+    dc_kube_patch_test_identity(&p, t->object, true);
+    dc_kube_patch_add(&p, json_incref(t->out.status), "status");
+    return patch_object(t, "status", &p);
+}
+
+static void send_events(const struct dc_turn *t)
+{
+    const json_t *event;
+    uint64_t hash = 0;
+    size_t i;
+
+    json_array_foreach (t->out.events, i, event)
+        hash =
+            dc_hash_add_field(dc_hash_add_field(hash, dc_json_text_or_empty(event, "reason")),
+                              dc_json_text_or_empty(event, "message"));
+    if (hash == t->entry->events_hash || (!hash && (t->out.n_requests > 0 || t->out.job)))
+        return;
+    t->entry->events_hash = hash;
+    json_array_foreach (t->out.events, i, event)
+        send_event(t, dc_json_text_is(event, "type", "Warning"),
+                   dc_json_text_or_empty(event, "reason"),
+                   dc_json_text_or_empty(event, "message"));
+}
+
+static bool send_requests(struct dc_turn *t)
+{
+    const size_t n = t->out.n_requests;
+    struct dc_err err = {0};
+
+    send_events(t);
+    if (t->out.failure.kind != DC_OK)
+        fail_turn(t, &t->out.failure);
+    if (t->stopped || (n == 0 && !t->out.job))
+        return false;
+    t->calls = calloc(n + 1, sizeof *t->calls);
+    t->answers = t->calls ? calloc(n + 1, sizeof *t->answers) : NULL;
+    if (!t->answers) {
+        (void)dc_fail(&err, DC_NO_MEMORY, 0, "requests");
+        fail_turn(t, &err);
+        return false;
+    }
+    for (size_t i = 0; i < n; i++) {
+        t->answers[i].answer = DC_KUBE_INVALID;
+        t->waiting += start_call(t, &t->calls[i], &t->out.requests[i], on_answer,
+                                 &t->answers[i].err) == 0;
+    }
+    if (t->out.job)
+        start_job(t);
+    return t->waiting > 0;
+}
+
+static bool begin_stage(struct dc_turn *t)
+{
+    if (t->stage == WRITE_STATUS)
+        return write_status(t);
+    if (t->stage == SEND_REQUESTS)
+        return send_requests(t);
+    return change_finalizer(t, t->stage == ADD_FINALIZER);
+}
+
+static void take_stages(struct dc_turn *t)
+{
+    for (; !t->stopped && t->stage != ENDED; t->stage++)
+        if (begin_stage(t))
+            return;
+    end_turn(t);
+}
+
+/* --- Starting and freeing a turn --- */
+
+void dc_turn_begin(struct dc_entry_head *e, const json_t *object, struct dc_outcome *out)
+{
+    struct dc_turn *t = calloc(1, sizeof *t);
+    struct dc_err err = {0};
+
+    if (!t) {
+        dc_outcome_done(out);
+        e->busy = e->again = false;
+        queue_entry(e, back_off(&after_failure, &e->failures));
+        return;
+    }
+    t->entry = e;
+    t->out = *out;
+    t->object = json_incref((json_t *)(uintptr_t)object);
+    e->turn = t;
+    if (out->incomplete) {
+        (void)dc_fail(&err, DC_NO_MEMORY, 0, "outcome of a reconcile");
+        fail_turn(t, &err);
+    }
+    take_stages(t);
+}
+
+void dc_turn_show(const struct dc_turn *t, struct dc_view *view)
+{
+    if (!t)
+        return;
+    view->step = t->out.step;
+    view->answers = t->answers;
+    view->n_answers = t->out.n_requests;
+    view->job = t->out.job;
+}
+
+static void cancel_call(struct dc_turn *t, const struct call *call)
+{
+    work_of(t)->calls -= call->call != NULL;
+    dc_kube_cancel(call->call);
+}
+
+void dc_turn_free(struct dc_turn *t)
+{
+    if (!t)
+        return;
+    cancel_call(t, &t->own_call);
+    for (size_t i = 0; t->answers && i < t->out.n_requests; i++) {
+        cancel_call(t, &t->calls[i]);
+        if (t->out.requests[i].ref.kind == DC_KUBE_SECRET)
+            dc_secret_wipe(t->answers[i].body);
+        json_decref(t->answers[i].body);
+    }
+    dc_outcome_done(&t->out);
+    json_decref(t->object);
+    free(t->calls);
+    free(t->answers);
+    free(t);
+}

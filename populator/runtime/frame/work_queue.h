@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * runtime/frame/work_queue.h - the internal state of a running controller. Private to runtime/.
+ *
+ * work_queue.c picks the next queue entry and reconciles it. apply_outcome.c applies the
+ * outcome and requeues the entry.
+ */
+#pragma once
+#include "base/text/buf.h"
+#include "net/loop.h"
+#include "runtime/containers/due_queue.h"
+#include "runtime/containers/map.h"
+#include "runtime/frame/controller.h"
+
+/* The work queue entries of one reconciler. */
+struct dc_entries {
+    struct dc_work *work;
+    const struct dc_reconciler *reconciler;
+    struct dc_map by_key;
+    /* Ordered by the next reconcile or, while a job runs, by its deadline. */
+    struct dc_due_queue queue;
+    uint64_t retries;
+};
+
+/* One lookup that an entry's last reconcile depended on. */
+struct dc_dependency {
+    struct dc_map_link by_mark;
+    struct dc_entry_head *entry;
+};
+
+/* A work queue entry. The reconciler's state and then the key follow it in memory. */
+struct dc_entry_head {
+    struct dc_entries *entries;
+    struct dc_map_link by_key;
+    struct dc_due due;
+    struct dc_dependency *reads;
+    /* The outcome being applied, and afterwards its responses; otherwise NULL. */
+    struct dc_turn *turn;
+    struct dc_err *trouble;
+    json_t *gone;
+    const char *awaited;
+    uint64_t awaited_since_ms;
+    /* Virtual clock of the write rate limiter; see PACE_MS in apply_outcome.c. */
+    uint64_t paced_ms;
+    uint64_t events_hash; /* Hash of the Events that were last sent. */
+    uint32_t n_reads;
+    uint16_t failures, overtaken; /* Consecutive failures, and consecutive conflicts. */
+    bool busy;                    /* A reconcile or its outcome is in progress. */
+    bool again;     /* The entry was woken while busy, and needs another reconcile. */
+    bool forgotten; /* Free the entry when it is next due, unless it is woken first. */
+    max_align_t state[];
+};
+
+struct dc_work {
+    const struct dc_controller *controller;
+    struct dc_runtime *runtime;
+    void *context;
+    uint64_t kinds;  /* DC_KIND_BIT() set of the kinds that the controller reads. */
+    uint64_t needed; /* The kinds whose caches must sync before reconciling starts. */
+    struct dc_listener listener;
+    struct dc_map readers; /* All struct dc_dependency links, by hash. */
+    struct dc_loop_hook hook;
+    struct dc_loop_timer timer;
+    uint64_t timer_ms;
+    unsigned calls;          /* Number of API requests in flight. */
+    _Atomic unsigned filled; /* Number of synced caches. May be read from any thread. */
+    bool begun;              /* Reconciling has started, so changes create queue entries. */
+    uint64_t unvisited;      /* Kinds whose already cached objects have yet to be queued. */
+    void *paused; /* Position in the first `unvisited` kind, from dc_kube_cache_pause(). */
+    struct dc_entries entries[];
+};
+
+/* --- work_queue.c --- */
+
+int dc_work_start(struct dc_runtime *rt, const struct dc_controller *controller,
+                  const void *settings, struct dc_work **ret, struct dc_err *err);
+/* Stop and free a controller. `work` may be NULL. */
+void dc_work_stop(struct dc_work *work);
+/* Append a line if the controller's caches are not synced. May be called from any thread. */
+void dc_work_report_unready(const struct dc_work *work, struct dc_buf *ret);
+
+/* --- apply_outcome.c --- */
+
+const char *dc_entry_key(const struct dc_entry_head *e);
+/* Reconcile the entry as soon as possible. */
+void dc_entry_wake(struct dc_entry_head *e);
+
+/*
+ * Apply the outcome of reconciling `object`, taking ownership of *out, and then requeue the
+ * entry.
+ */
+void dc_turn_begin(struct dc_entry_head *e, const json_t *object, struct dc_outcome *out);
+/* Pass the responses and job of a finished turn to the view. `turn` may be NULL. */
+void dc_turn_show(const struct dc_turn *turn, struct dc_view *view);
+/* Cancel and fail the turn's job, because it has timed out. */
+void dc_turn_expire(struct dc_turn *turn);
+/* Cancel the turn's job if it is interruptible or `always` is set. `turn` may be NULL. */
+void dc_turn_interrupt(struct dc_turn *turn, bool always);
+/* Cancel any pending requests and job, and free `turn`, which may be NULL. */
+void dc_turn_free(struct dc_turn *turn);

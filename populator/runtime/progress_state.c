@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * runtime/progress_state.c - classifies the reasons in an object's conditions by whether Decant
+ * or a user has to act.
+ */
+#include "runtime/progress_state.h"
+
+#include "base/num.h"
+#include "base/text/text_list.h"
+#include "base/time/clock.h"
+
+/*
+ * A step that copies no data, such as stopping a workload, counts as failing after this long.
+ */
+#define STEP_MS 1500000
+
+#define HAS(list, reason) dc_texts_have(list, DC_LEN(list), reason)
+
+const enum dc_kube_kind dc_active_kinds[DC_ACTIVE_KINDS] = {
+    DC_KUBE_IMPORT,          DC_KUBE_UPLOAD,     DC_KUBE_VOLUMEEXPORT, DC_KUBE_WORKLOADSNAPSHOT,
+    DC_KUBE_WORKLOADRESTORE, DC_KUBE_DATAVOLUME, DC_KUBE_IMPORTCRON};
+
+/* Reasons of errors that Decant retries, and that are not caused by the object's spec. */
+static const char *const faults[] = {"AgentLost",
+                                     "AgentOutdated",
+                                     "AgentRestarted",
+                                     "AgentUnreachable",
+                                     "ApiRefused",
+                                     "AttachFailed",
+                                     "Busy",
+                                     "CopyStalled",
+                                     "DestinationUnreachable",
+                                     "DetachFailed",
+                                     "DeviceError",
+                                     "HiddenClaimRefused",
+                                     "InternalError",
+                                     "LoginFailed",
+                                     "NoAgent",
+                                     "NoNode",
+                                     "NotPossibleNow",
+                                     "OutOfMemory",
+                                     "ProvisioningFailed",
+                                     "ResourceExhausted",
+                                     "SourceUnreachable",
+                                     "Timeout",
+                                     "TooManyVolumes",
+                                     "Unavailable",
+                                     "VolumeLimitReached",
+                                     "WaitingForNode",
+                                     "WaitingForStorage",
+                                     "WorkerCrashed",
+                                     "WorkerDeleted",
+                                     "WorkerEvicted",
+                                     "WorkerImageNotPulled",
+                                     "WorkerNotStarted",
+                                     "WorkerRefused",
+                                     "WorkerStuck",
+                                     "WorkerTemplateMissing",
+                                     "WorkerUnreachable",
+                                     "WorkerUnschedulable"};
+
+/*
+ * Further reasons of retried errors, for schedules and CDI's kinds. They count only in the
+ * Stalled condition. A DataVolume uses the same reason for typos and outages, so its PVC is
+ * reported as stuck instead.
+ */
+static const char *const stalled_faults[] = {"DrillFailed",     "DrillOverdue", "ImportFailed",
+                                             "LockNotExtended", "NoDigest",     "Outdated",
+                                             "Overdue",         "PollFailed",   "Stalled"};
+
+static const char *const claim_waits[] = {
+    "CloneNotGranted",      "CloneSourceInUse", "CloneSourceNotBound",  "CloneSourceNotFound",
+    "NoStorageClass",       "NoUsableBackup",   "SecretNotFound",       "SourceObjectNotFound",
+    "StorageClassNotFound", "UploadRejected",   "WaitForFirstConsumer", "WaitingForQuota",
+    "WaitingForUpload"};
+
+static const char *const other_waits[] = {
+    "CloneWithoutSource", "DataSourceNotReady", "InUse",          "SourceInUse",
+    "SourceNotBound",     "SourceNotFound",     "TargetDeleting", "TokenNotFound"};
+
+static const char *const short_steps[] = {"Definition", "Replacing", "Starting", "Stopping"};
+
+const char *dc_state_name(enum dc_state state)
+{
+    static const char *const names[DC_STATES] = {"done", "progressing", "waiting", "stuck"};
+
+    return names[state];
+}
+
+bool dc_claim_reason_needs_user(const char *reason)
+{
+    return HAS(claim_waits, reason);
+}
+
+static bool needs_user(const char *reason)
+{
+    return HAS(claim_waits, reason) || HAS(other_waits, reason);
+}
+
+static const json_t *find_condition(const json_t *object, const char *key, const char *value)
+{
+    return dc_json_find(dc_json_at(object, "status.conditions"), key, value);
+}
+
+static int64_t get_time_ms(const json_t *object, const char *path)
+{
+    int64_t ms;
+
+    return dc_clock_parse(dc_json_text_or_empty(object, path), &ms) ? ms : 0;
+}
+
+static struct dc_activity describe_condition(enum dc_state state, const json_t *condition)
+{
+    return (struct dc_activity){state, 0, dc_json_text_or_empty(condition, "reason"),
+                                dc_json_text_or_empty(condition, "message")};
+}
+
+static struct dc_activity judge_population(const json_t *object, const json_t *populated)
+{
+    struct dc_activity a = describe_condition(DC_STATE_PROGRESSING, populated);
+
+    a.failing_ms = get_time_ms(object, "status.failingSince");
+    if (dc_json_text_is(object, "status.phase", "Succeeded"))
+        a.state = DC_STATE_DONE;
+    else if (dc_json_text_is(object, "status.phase", "Failed") || HAS(claim_waits, a.reason))
+        a.state = DC_STATE_WAITING;
+    return a;
+}
+
+/*
+ * A retry may briefly remove Stalled, so take the time from the underlying condition with the
+ * same reason.
+ */
+static struct dc_activity judge_stalled(const json_t *object, const json_t *stalled)
+{
+    struct dc_activity a = describe_condition(DC_STATE_PROGRESSING, stalled);
+    /*
+     * For CDI's kinds, use the time of Stalled itself: their other conditions are False even
+     * while nothing is wrong.
+     */
+    const json_t *origin =
+        HAS(faults, a.reason) ? find_condition(object, "reason", a.reason) : stalled;
+
+    if (dc_json_text_is(object, "status.phase", "Failed") ||
+        !(HAS(faults, a.reason) || HAS(stalled_faults, a.reason)))
+        a.state = DC_STATE_WAITING;
+    else
+        a.failing_ms = get_time_ms(origin, "lastTransitionTime");
+    return a;
+}
+
+static struct dc_activity judge_reconciling(const json_t *object, const json_t *reconciling)
+{
+    struct dc_activity a = describe_condition(DC_STATE_PROGRESSING, reconciling);
+    const int64_t since_ms = get_time_ms(reconciling, "lastTransitionTime");
+
+    /* In an installation without agents, an Import is not probed until a PVC references it. */
+    if (needs_user(a.reason) ||
+        dc_json_text_is(find_condition(object, "type", "Probed"), "reason", "NoAgent"))
+        a.state = DC_STATE_WAITING;
+    else if (HAS(faults, a.reason))
+        a.failing_ms = since_ms;
+    else if (HAS(short_steps, a.reason) && since_ms > 0)
+        a.failing_ms = since_ms + STEP_MS;
+    return a;
+}
+
+/* Classify a DataVolume by its phase, since it has no Reconciling condition. */
+static struct dc_activity judge_datavolume(const json_t *object)
+{
+    static const char *const waiting[] = {"PendingPopulation", "UploadReady",
+                                          "WaitForFirstConsumer"};
+    struct dc_activity a =
+        describe_condition(DC_STATE_PROGRESSING, find_condition(object, "type", "Bound"));
+
+    if (dc_json_text_is(object, "status.phase", "Succeeded"))
+        a.state = DC_STATE_DONE;
+    else if (HAS(waiting, dc_json_text_or_empty(object, "status.phase")) ||
+             needs_user(a.reason))
+        a.state = DC_STATE_WAITING;
+    return a;
+}
+
+/* Recognise the kind by its conditions, because list items may lack the `kind` field. */
+struct dc_activity dc_activity_of(const json_t *object)
+{
+    const json_t *populated = find_condition(object, "type", "Populated");
+    const json_t *stalled = find_condition(object, "type", "Stalled");
+    const json_t *reconciling = find_condition(object, "type", "Reconciling");
+    const json_t *ready = find_condition(object, "type", "Ready");
+
+    if (populated)
+        return judge_population(object, populated);
+    if (stalled)
+        return judge_stalled(object, stalled);
+    if (reconciling)
+        return judge_reconciling(object, reconciling);
+    if (find_condition(object, "type", "Bound"))
+        return judge_datavolume(object);
+    const bool awaits_upload =
+        dc_json_text_is(ready, "reason", "NoClaim") ||
+        (dc_json_has_condition(object, "Ready") && dc_json_at(object, "status.tokenSecret"));
+
+    return describe_condition(awaits_upload ? DC_STATE_WAITING : DC_STATE_DONE, ready);
+}
+
+enum dc_state dc_state_at(const struct dc_activity *a, int64_t now_ms, int64_t timeout_ms)
+{
+    return a->failing_ms > 0 && now_ms - a->failing_ms >= timeout_ms ? DC_STATE_STUCK
+                                                                     : a->state;
+}

@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: Apache-2.0
+decant_room(shared CONVERSION
+    SOURCES agent_client/agent_bundles.c agent_client/agent_calls.c agent_client/error_json.c
+        agent_client/job_calls.c agent_client/pod_lookup.c agent_client/volume_message.c
+        source_spec/backup_source.c source_spec/credentials.c source_spec/import_kinds.c
+        source_spec/source_spec.c source_spec/token_exchange.c source_spec/token_services.c
+        volumes/cache_pvc.c volumes/class_traits.c volumes/clone_source_pvc.c
+        volumes/device_clone.c volumes/new_pv_binding.c volumes/node_selection.c volumes/quota.c
+        volumes/scratch_class.c volumes/unreachable_volumes.c
+        worker_pod/worker_affinity.c worker_pod/worker_image.c worker_pod/worker_launch.c
+        worker_pod/worker_pod.c worker_pod/worker_settings.c worker_pod/worker_state.c
+    LINK decant_recovery decant_age decant_base decant_net decant_registry decant_bucket decant_plan decant_kube decant_runtime decant_rpc)

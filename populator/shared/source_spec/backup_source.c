@@ -1,0 +1,265 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * shared/source_spec/backup_source.c - builds the FindBackup request for a PVC, and converts
+ * the response into an Import spec.
+ */
+#include "shared/source_spec/backup_source.h"
+
+#include <string.h>
+
+#include "base/num.h"
+#include "kube/object.h"
+#include "recovery/volumes.h"
+#include "runtime/frame/caches.h"
+#include "runtime/frame/view.h"
+#include "runtime/names.h"
+#include "runtime/process/runtime.h"
+#include "runtime/schedule/schedule.h"
+#include "shared/volumes/quota.h"
+
+static char *borrow(const char *text)
+{
+    return (char *)(uintptr_t)(text ? text : "");
+}
+
+static void add_schedule_key(const json_t *import, struct dc_keys *ret)
+{
+    dc_keys_add(ret, dc_namespace(import), dc_json_str(import, "spec.backup.schedule"));
+}
+
+static void add_waiting_key(const json_t *claim, struct dc_keys *ret)
+{
+    if (dc_is_our_claim(claim) && strcmp(dc_claim_source_kind(claim), "Import") == 0 &&
+        !dc_json_str(claim, "spec.volumeName") && !dc_json_is_deleting(claim))
+        dc_keys_add(ret, dc_namespace(claim), dc_claim_source_name(claim));
+}
+
+static const struct dc_index by_schedule = {DC_KUBE_IMPORT, add_schedule_key};
+
+const json_t *dc_backup_waiting_claims(struct dc_view *v, const char *ns, const char *schedule)
+{
+    static const struct dc_index by_import = {DC_KUBE_PVC, add_waiting_key};
+    const json_t *imports = dc_view_find(v, &by_schedule, ns, schedule), *import;
+    json_t *all = json_array();
+    size_t i;
+
+    json_array_foreach (imports, i, import)
+        (void)json_array_extend(
+            all, (json_t *)(uintptr_t)dc_view_find(v, &by_import, ns, dc_name(import)));
+    return dc_view_hold(v, all);
+}
+
+/* --- Lineage: the backup that a PVC was restored from --- */
+
+/*
+ * Parses the temporary PVC's source annotation into a new object. Returns NULL if it is missing
+ * or invalid.
+ */
+static json_t *parse_source(const json_t *hidden)
+{
+    const char *text = dc_json_annotation(hidden, DC_NOTE_SOURCE);
+    json_t *source = NULL;
+
+    return text && dc_json_parse(text, strlen(text), &source, &(struct dc_err){0}) == 0 ? source
+                                                                                        : NULL;
+}
+
+json_t *dc_backup_make_lineage(const json_t *claim, const json_t *hidden)
+{
+    dc_autojson json_t *source = parse_source(hidden);
+    const char *origin = dc_json_str(source, "spec.lineage");
+
+    return origin ? json_sprintf("%s line=%s", origin, dc_uid(claim)) : NULL;
+}
+
+static const json_t *find_hidden(struct dc_view *v, const json_t *claim)
+{
+    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+
+    return dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns,
+                       dc_hidden_claim_name(dc_uid(claim), name));
+}
+
+/*
+ * Returns a PVC's lineage annotation, or NULL. The copy on the PV is preferred, because users
+ * can edit the one on their PVC.
+ */
+static const char *find_lineage(struct dc_view *v, const json_t *claim)
+{
+    const char *volume = dc_json_str(claim, "spec.volumeName");
+    const json_t *hidden = find_hidden(v, claim);
+
+    if (!hidden && volume)
+        return dc_json_annotation(dc_view_get(v, DC_KUBE_PV, NULL, volume), DC_NOTE_LINEAGE);
+    /*
+     * After the temporary PVC is deleted and until the PVC is bound, only the PVC's own
+     * annotation is available.
+     */
+    if (!hidden)
+        return dc_json_annotation(claim, DC_NOTE_LINEAGE);
+    json_t *made = dc_backup_make_lineage(claim, hidden);
+    return made ? json_string_value(dc_view_hold(v, made)) : NULL;
+}
+
+/* --- Building the FindBackup request --- */
+
+static const char *get_volume(const json_t *claim, const json_t *spec)
+{
+    const char *volume = dc_json_str(spec, "backup.volume");
+
+    return volume ? volume : dc_name(claim);
+}
+
+/*
+ * Adds the backups that the schedule's other PVCs were restored from, so that the agent can
+ * choose a consistent one. A PVC that restores a volume under a different name is a copy, and
+ * is compared only with other copies.
+ */
+static void add_siblings(struct dc_view *v, const json_t *claim,
+                         Decant__V1alpha1__FindBackupRequest *to)
+{
+    const json_t *imports = dc_view_find(v, &by_schedule, dc_namespace(claim), to->schedule);
+    const json_t *claims = dc_view_in_namespace(v, DC_KUBE_PVC, dc_namespace(claim)), *other;
+    const bool is_copy = strcmp(to->volume, dc_name(claim)) != 0;
+    size_t i;
+
+    json_array_foreach (claims, i, other) {
+        if (!dc_is_our_claim(other) || dc_json_is_deleting(other))
+            continue;
+        const json_t *import =
+            dc_json_find(imports, "metadata.name", dc_claim_source_name(other));
+        const char *volume = get_volume(other, json_object_get(import, "spec"));
+        const char *lineage = import ? find_lineage(v, other) : NULL;
+
+        if (lineage && strcmp(volume, to->volume) != 0 &&
+            is_copy == (strcmp(volume, dc_name(other)) != 0) &&
+            to->n_siblings < DC_BACKUP_SIBLINGS)
+            to->siblings[to->n_siblings++] = borrow(
+                json_string_value(dc_view_hold(v, json_sprintf("%s %s", volume, lineage))));
+    }
+}
+
+/*
+ * Returns the newest backup that existed when another PVC of the schedule made its choice, or
+ * NULL if none has chosen. This keeps the PVCs consistent if the original cluster is still
+ * storing backups.
+ */
+static const char *find_limit(struct dc_view *v, const char *ns, const char *schedule)
+{
+    const json_t *claims = dc_backup_waiting_claims(v, ns, schedule), *claim;
+    size_t i;
+
+    json_array_foreach (claims, i, claim) {
+        json_t *source = parse_source(find_hidden(v, claim));
+
+        if (source && dc_json_text_or_empty(dc_view_hold(v, source), "spec.latestBackup")[0])
+            return dc_json_str(source, "spec.latestBackup");
+    }
+    return NULL;
+}
+
+static void add_stored_key(const json_t *export, struct dc_keys *ret)
+{
+    if (dc_json_str(export, "status.lastBackupTime"))
+        dc_keys_add(ret, dc_namespace(export), dc_json_str(export, "spec.source.name"));
+}
+
+void dc_backup_make_request(struct dc_view *v, const json_t *claim, const json_t *spec,
+                            struct dc_backup_request *request)
+{
+    static const struct dc_index by_stored = {DC_KUBE_VOLUMEEXPORT, add_stored_key};
+    Decant__V1alpha1__FindBackupRequest *ret = &request->message;
+    const char *ns = dc_namespace(claim);
+
+    decant__v1alpha1__find_backup_request__init(ret);
+    ret->schedule = borrow(dc_json_str(spec, "backup.schedule"));
+    ret->volume = borrow(get_volume(claim, spec));
+    ret->chosen = borrow(dc_json_str(spec, "backup.name"));
+    /* Older agents ignore `chosen` and understand only `up_to`. */
+    ret->up_to = ret->chosen[0] ? ret->chosen : borrow(find_limit(v, ns, ret->schedule));
+    ret->as_of = dc_time_s(spec, "backup.asOf");
+    ret->allows_none = dc_json_text_is(spec, "backup.ifNone", "Empty");
+    ret->has_stored = json_array_size(dc_view_find(v, &by_stored, ns, ret->schedule)) > 0;
+    ret->siblings = request->siblings;
+    if (!dc_json_bool(spec, "backup.allowMixed"))
+        add_siblings(v, claim, ret);
+}
+
+/* --- Reading the chosen backup --- */
+
+int dc_backup_take_choice(const Decant__V1alpha1__FindBackupResponse *found, json_t **ret,
+                          struct dc_err *err)
+{
+    dc_autojson json_t *volumes = NULL;
+
+    if (found->name[0] && dc_recovery_read_volumes(found->manifests, strlen(found->manifests),
+                                                   &volumes, err) != 0)
+        return dc_wrap(err, "backup %s", found->name);
+    json_t *volume = dc_json_find(volumes, "name", found->volume);
+    if (found->name[0] && !volume)
+        return dc_fail(err, DC_CORRUPT, 0, "the manifests of backup %s lack volume %s",
+                       found->name, found->volume);
+    *ret = json_pack("{ss ss ss sO*}", "name", found->name, "latest", found->latest,
+                     "compression", found->compression, "volume", volume);
+    return *ret ? 0 : dc_fail(err, DC_NO_MEMORY, 0, "manifests");
+}
+
+const char *dc_backup_name(const json_t *choice)
+{
+    return dc_json_text_or_empty(choice, "name");
+}
+
+bool dc_backup_is_block(const json_t *choice)
+{
+    return dc_json_text_is(dc_json_at(choice, "volume.claim"), "spec.volumeMode", "Block");
+}
+
+/*
+ * Prefer the PVC's original request. The manifests contain the size as rounded up by the CSI
+ * driver, which would round it up again.
+ */
+uint64_t dc_backup_claim_bytes(const json_t *choice)
+{
+    const json_t *claim = dc_json_at(choice, "volume.claim");
+    dc_autojson json_t *original = dc_recovery_original(claim);
+    const uint64_t asked = dc_json_quantity(original, "storage");
+
+    return asked > 0 ? asked : dc_json_quantity(claim, "spec.resources.requests.storage");
+}
+
+uint64_t dc_backup_volume_bytes(struct dc_view *v, const json_t *claim, const json_t *choice)
+{
+    const uint64_t sizes[] = {
+        dc_json_quantity(choice, "volume.claim.spec.resources.requests.storage"),
+        dc_backup_claim_bytes(choice)};
+
+    for (size_t i = 0; choice && claim && i < DC_LEN(sizes); i++)
+        if (sizes[i] > dc_json_quantity(claim, "spec.resources.requests.storage") &&
+            dc_quota_allows_size(v, claim, sizes[i]))
+            return sizes[i];
+    return 0;
+}
+
+json_t *dc_backup_resolve(const json_t *spec, const json_t *choice)
+{
+    const struct dc_recovery_place from = {.bucket = json_object_get(spec, "backup"),
+                                           .key_secret =
+                                               dc_json_str(spec, "decryption.secretRef"),
+                                           .backup = dc_backup_name(choice),
+                                           .version = "",
+                                           .compression = dc_json_str(choice, "compression")};
+    dc_autojson json_t *made =
+        from.backup[0] ? dc_recovery_import(json_object_get(choice, "volume"), &from)
+                       : json_pack("{s{}}", "blank");
+    json_t *lineage = from.backup[0]
+                          ? dc_recovery_lineage(dc_json_at(choice, "volume.claim"), from.backup,
+                                                dc_json_text_or_empty(choice, "latest"))
+                          : json_string(DC_LINEAGE_EMPTY);
+
+    if (json_object_update_new(
+            made, json_pack("{ss so sO sO*}", DC_FROM_BACKUP, from.backup, "lineage", lineage,
+                            "latestBackup", json_object_get(choice, "latest"), "preallocation",
+                            json_object_get(spec, "preallocation"))) != 0)
+        return NULL;
+    return dc_steal(made);
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * shared/volumes/class_traits.c - combines a StorageClass's annotations with the known
+ * behaviour of its CSI driver.
+ */
+#include "shared/volumes/class_traits.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "base/num.h"
+#include "base/text/json.h"
+#include "kube/object.h"
+#include "runtime/storage/private_storage.h"
+#include "runtime/storage/traits.h"
+#include "shared/agent_client/agent_bundles.h"
+
+/* The default size of a LUKS2 header (DEFAULT_LUKS2_HDR_SIZE in cryptsetup). */
+#define LUKS_HEADER_BYTES (16 * DC_MIB)
+
+enum dc_fill_mode dc_fill_mode_of(struct dc_view *view,
+                                  const struct dc_agent_settings *settings, const char *driver,
+                                  const json_t *class)
+{
+    const struct dc_driver_trust trust = {.listed = dc_is_listed(settings, driver),
+                                          .listed_only = settings->listed_only,
+                                          .bundled = dc_bundle_of(view, driver)[0],
+                                          .known = dc_driver_traits(driver)->serves_agents};
+
+    return driver[0] ? dc_class_fill_mode(class, trust) : DC_MODE_WORKER;
+}
+
+bool dc_driver_has_private_volumes(struct dc_view *view, const char *driver)
+{
+    return dc_driver_traits(driver)->isolates_volumes ||
+           dc_is_declared(dc_view_get(view, DC_KUBE_CSIDRIVER, NULL, driver), DC_NOTE_PRIVATE,
+                          "true");
+}
+
+bool dc_volume_is_zeroed(const json_t *volume, const json_t *class)
+{
+    return dc_json_text_is(volume, "spec.volumeMode", "Block") &&
+           !dc_json_annotation(volume, DC_NOTE_BOUND_BY_CONTROLLER) &&
+           dc_volume_traits(volume, class).new_space == DC_SPACE_ZEROS;
+}
+
+uint64_t dc_class_header_bytes(const json_t *class)
+{
+    const bool has_luks = dc_class_traits(class).encrypts_with_luks &&
+                          dc_parameter_is_on(dc_class_parameter(class, "encrypted"));
+
+    return has_luks ? LUKS_HEADER_BYTES : 0;
+}
+
+bool dc_restores_lose_metadata(const char *driver, const json_t *class)
+{
+    return dc_json_text_is(class, "provisioner", driver)
+               ? dc_class_traits(class).restores_lose_metadata
+               : dc_driver_traits(driver)->restores_lose_metadata;
+}
+
+bool dc_class_clones_volumes(struct dc_view *view, const json_t *class)
+{
+    const char *const asked[] = {
+        dc_json_str(dc_view_get(view, DC_KUBE_CDICONFIG, NULL, "config"),
+                    "status.cloneStrategyOverride"),
+        dc_json_str(dc_view_get(view, DC_KUBE_STORAGEPROFILE, NULL, dc_name(class)),
+                    "spec.cloneStrategy"),
+        dc_json_annotation(class, DC_NOTE_CLONE_STRATEGY),
+    };
+
+    for (size_t i = 0; i < DC_LEN(asked); i++)
+        if (asked[i])
+            return strcmp(asked[i], "csi-clone") == 0;
+    return dc_class_traits(class).prefers_volume_clones;
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * shared/volumes/class_traits.h - how the volumes of a StorageClass behave.
+ *
+ * An administrator's annotations on the StorageClass override the built-in table in
+ * runtime/storage/drivers.h. The `class` arguments may be NULL.
+ */
+#pragma once
+#include <stdint.h>
+
+#include "runtime/frame/view.h"
+#include "shared/agent_client/agent_settings.h"
+
+#include "runtime/storage/storage_class.h"
+enum dc_fill_mode dc_fill_mode_of(struct dc_view *view,
+                                  const struct dc_agent_settings *settings, const char *driver,
+                                  const json_t *class);
+
+/*
+ * Whether the driver is known to give each volume its own storage, or its CSIDriver declares
+ * so.
+ */
+bool dc_driver_has_private_volumes(struct dc_view *view, const char *driver);
+
+/* Returns whether a Block volume that was provisioned without a data source reads as zeros. */
+bool dc_volume_is_zeroed(const json_t *volume, const json_t *class);
+
+/*
+ * Returns the space that a LUKS header takes on each device of the StorageClass, or 0 without
+ * LUKS.
+ */
+uint64_t dc_class_header_bytes(const json_t *class);
+
+/*
+ * Returns whether restoring a snapshot loses file metadata unless the new volume is
+ * ReadOnlyMany.
+ */
+bool dc_restores_lose_metadata(const char *driver, const json_t *class);
+
+/*
+ * Returns whether PVCs of the StorageClass should be cloned directly instead of through a
+ * snapshot.
+ */
+bool dc_class_clones_volumes(struct dc_view *view, const json_t *class);

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * shared/volumes/clone_source_pvc.c - builds the temporary PVCs and PVs from which clones read.
+ * Fields follow the Kubernetes API reference v1.36.
+ */
+#include "shared/volumes/clone_source_pvc.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "kube/resource.h"
+#include "shared/volumes/new_pv_binding.h"
+
+const char *dc_copy_source_name(const char *uid, char ret[DC_SHARED_SNAPSHOT_NAME_SIZE])
+{
+    (void)snprintf(ret, DC_SHARED_SNAPSHOT_NAME_SIZE, DC_COPY_SOURCE_NAME_PREFIX "%.*s",
+                   DC_UID_SIZE - 1, uid);
+    return ret;
+}
+
+bool dc_copy_source_is_ours(const json_t *claim, const char *volumes_ns, const char **ret)
+{
+    const size_t prefix = strlen(DC_COPY_SOURCE_NAME_PREFIX);
+    const char *by = dc_json_label(claim, DC_LABEL_MANAGED_BY);
+    const char *name = dc_json_text_or_empty(claim, "metadata.name");
+
+    if (!by || strcmp(by, DC_CONTROLLER) != 0 ||
+        !dc_json_text_is(claim, "metadata.namespace", volumes_ns) ||
+        strncmp(name, DC_COPY_SOURCE_NAME_PREFIX, prefix) != 0)
+        return false;
+    *ret = name + prefix;
+    return true;
+}
+
+bool dc_copy_source_is_temporary(const json_t *volume, const char *volumes_ns)
+{
+    return dc_json_text_is(volume, "spec.claimRef.namespace", volumes_ns) &&
+           !dc_second_volume_of(volume)[0] && !dc_is_read_only(volume);
+}
+
+int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
+                        struct dc_err *err)
+{
+    char name[DC_SHARED_SNAPSHOT_NAME_SIZE];
+    json_t *meta =
+        json_pack("{ss ss s{ss ss} s{ss ss*}}", "name", dc_copy_source_name(spec->uid, name),
+                  "namespace", spec->volumes_ns, "labels", DC_LABEL_MANAGED_BY, DC_CONTROLLER,
+                  DC_LABEL_NO_BACKUP, "true", "annotations", DC_NOTE_ORIGIN, spec->origin,
+                  DC_NOTE_SELECTED_NODE, spec->node[0] ? spec->node : NULL);
+    json_t *body = json_pack(
+        "{s[s] ss ss s{s{so}} s{ss ss ss}}", "accessModes",
+        spec->read_only ? "ReadOnlyMany" : "ReadWriteOnce", "storageClassName", spec->class,
+        "volumeMode", spec->block ? "Block" : "Filesystem", "resources", "requests", "storage",
+        json_sprintf("%llu", (unsigned long long)spec->bytes), "dataSource", "apiGroup",
+        DC_SNAPSHOT_GROUP, "kind", "VolumeSnapshot", "name", spec->snapshot);
+    json_t *made = json_pack("{ss ss so so}", "apiVersion", "v1", "kind",
+                             "PersistentVolumeClaim", "metadata", meta, "spec", body);
+
+    if (!made ||
+        (spec->provisioner &&
+         !dc_new_volume_mark(dc_json_at(made, "metadata.annotations"), spec->provisioner))) {
+        json_decref(made);
+        return dc_fail(err, DC_NO_MEMORY, 0, "temporary PVC %s", name);
+    }
+    *ret = made;
+    return 0;
+}
+
+/* --- A second PV for the same storage --- */
+
+const char *dc_second_volume_name(const char *uid, char ret[DC_SECOND_VOLUME_NAME_SIZE])
+{
+    (void)snprintf(ret, DC_SECOND_VOLUME_NAME_SIZE,
+                   DC_SECOND_VOLUME_PREFIX DC_COPY_SOURCE_NAME_PREFIX "%.*s", DC_UID_SIZE - 1,
+                   uid);
+    return ret;
+}
+
+const char *dc_second_volume_of(const json_t *volume)
+{
+    const char *of = dc_json_annotation(volume, DC_NOTE_SECOND_VOLUME_OF), *uid;
+
+    return of && dc_is_ours(volume, &uid) ? of : "";
+}
+
+/*
+ * Copies a PV's access modes. ReadWriteOncePod becomes ReadWriteOnce, since the worker is an
+ * additional pod.
+ */
+static json_t *modes_of(const json_t *origin)
+{
+    json_t *modes = json_array();
+    const json_t *mode;
+    size_t i;
+
+    json_array_foreach (dc_json_at(origin, "spec.accessModes"), i, mode) {
+        const char *name = json_string_value(mode);
+        bool pod = name && strcmp(name, "ReadWriteOncePod") == 0;
+
+        (void)json_array_append_new(modes, json_string(pod ? "ReadWriteOnce" : name));
+    }
+    return modes;
+}
+
+static json_t *make_volume_name(const struct dc_second_volume_spec *spec)
+{
+    return json_sprintf(DC_SECOND_VOLUME_PREFIX "%s", spec->claim);
+}
+
+/*
+ * The new PV has the Retain policy and no provisioner, so deleting it never affects the
+ * storage.
+ */
+int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret,
+                          struct dc_err *err)
+{
+    static const char *const same[] = {
+        "capacity", "volumeMode", "mountOptions", "nodeAffinity", "csi", "hostPath", "local",
+        "nfs",
+        /* In-tree types, which Kubernetes hands to CSI drivers. */
+        "awsElasticBlockStore", "azureDisk", "azureFile", "cinder", "gcePersistentDisk",
+        "portworxVolume", "vsphereVolume"};
+    json_t *body = json_pack("{so ss s{ss ss ss ss}}", "accessModes", modes_of(spec->origin),
+                             "persistentVolumeReclaimPolicy", "Retain", "claimRef",
+                             "apiVersion", "v1", "kind", "PersistentVolumeClaim", "namespace",
+                             spec->volumes_ns, "name", spec->claim);
+    bool ok = body != NULL;
+
+    for (size_t i = 0; ok && i < sizeof same / sizeof *same; i++) {
+        json_t *value = json_object_get(json_object_get(spec->origin, "spec"), same[i]);
+
+        ok = !value || dc_json_put(body, same[i], json_deep_copy(value));
+    }
+    /* secretNamespace defaults to the PVC's namespace, so set it to that of the user's PVC. */
+    if (ok && dc_json_at(body, "azureFile") && !dc_json_at(body, "azureFile.secretNamespace"))
+        ok = dc_json_put(
+            dc_json_at(body, "azureFile"), "secretNamespace",
+            json_string(dc_json_text_or_empty(spec->origin, "spec.claimRef.namespace")));
+    json_t *made =
+        json_pack("{ss ss s{so s{ss ss ss} s{ss}} so}", "apiVersion", "v1", "kind",
+                  "PersistentVolume", "metadata", "name", make_volume_name(spec), "labels",
+                  DC_LABEL_MANAGED_BY, DC_CONTROLLER, spec->label, spec->value,
+                  DC_LABEL_NO_BACKUP, "true", "annotations", DC_NOTE_SECOND_VOLUME_OF,
+                  dc_json_text_or_empty(spec->origin, "metadata.name"), "spec", body);
+    if (!ok || !made) {
+        json_decref(made);
+        return dc_fail(err, DC_NO_MEMORY, 0, "PersistentVolume for temporary PVC %s",
+                       spec->claim);
+    }
+    *ret = made;
+    return 0;
+}
+
+int dc_second_volume_make_claim(const struct dc_second_volume_spec *spec, json_t **ret,
+                                struct dc_err *err)
+{
+    const char *mode = dc_json_str(spec->origin, "spec.volumeMode");
+    json_t *body =
+        json_pack("{so ss so ss s{s{ss}}}", "accessModes", modes_of(spec->origin),
+                  "storageClassName", "", "volumeName", make_volume_name(spec), "volumeMode",
+                  mode ? mode : "Filesystem", "resources", "requests", "storage",
+                  dc_json_text_or_empty(spec->origin, "spec.capacity.storage"));
+    json_t *made = json_pack("{ss ss s{ss ss s{ss ss}} so}", "apiVersion", "v1", "kind",
+                             "PersistentVolumeClaim", "metadata", "name", spec->claim,
+                             "namespace", spec->volumes_ns, "labels", DC_LABEL_MANAGED_BY,
+                             DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true", "spec", body);
+
+    if (!made)
+        return dc_fail(err, DC_NO_MEMORY, 0, "temporary PVC %s", spec->claim);
+    *ret = made;
+    return 0;
+}

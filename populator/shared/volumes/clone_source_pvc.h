@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * shared/volumes/clone_source_pvc.h - the temporary PVC from which a clone reads when it cannot
+ * use the source PVC itself.
+ *
+ * There are two kinds. For a snapshot or a PVC in use, the CSI driver restores a scratch volume
+ * from Decant's snapshot. For a worker pod, which can mount only PVCs of its own namespace, a
+ * "second PV" points to the source's existing storage, without provisioning or deleting
+ * anything.
+ *
+ * Both are named after the user's PVC, so at most one exists. They have no finalizer, and are
+ * recognised by name and by Decant's usual labels.
+ */
+#pragma once
+#include <stdint.h>
+
+#include "base/text/json.h"
+#include "decant/err.h"
+#include "runtime/frame/view.h"
+#include "runtime/names.h"
+
+/* Formats the name of the temporary source PVC, "source-<uid>", and returns `ret`. */
+const char *dc_copy_source_name(const char *uid, char ret[DC_SHARED_SNAPSHOT_NAME_SIZE]);
+/*
+ * Returns whether `claim` is a temporary source PVC. If so, sets `*ret` to the UID of the
+ * user's PVC.
+ */
+bool dc_copy_source_is_ours(const json_t *claim, const char *volumes_ns, const char **ret);
+
+/*
+ * Returns whether the source PV is a scratch volume restored for this copy, and so may be
+ * modified.
+ */
+bool dc_copy_source_is_temporary(const json_t *volume, const char *volumes_ns);
+
+struct dc_copy_source_spec {
+    const char *volumes_ns, *uid;
+    const char *snapshot; /* The name of Decant's VolumeSnapshot to restore. */
+    const char *origin;   /* The UID of the user's source PVC or snapshot. */
+    const char *class;
+    /*
+     * If not NULL, the PVC is annotated so that it binds only to a new PV from this
+     * provisioner.
+     */
+    const char *provisioner;
+    const char *node; /* The node that must be able to reach the volume, or "" for any. */
+    bool read_only;   /* Request ReadOnlyMany, to get a direct view of the snapshot. */
+    bool block;
+    uint64_t bytes;
+};
+/* Builds a PVC that restores the snapshot. The caller owns `*ret`. Fails with DC_NO_MEMORY. */
+int dc_copy_source_make(const struct dc_copy_source_spec *spec, json_t **ret,
+                        struct dc_err *err);
+
+#define DC_SECOND_VOLUME_PREFIX "decant-"
+/* The buffer size for the name of a second PV, "decant-source-<uid>". */
+#define DC_SECOND_VOLUME_NAME_SIZE (DC_UID_SIZE + 16)
+const char *dc_second_volume_name(const char *uid, char ret[DC_SECOND_VOLUME_NAME_SIZE]);
+/*
+ * If `volume` is Decant's second PV for a user's storage, returns the original PV's name.
+ * Otherwise returns "".
+ */
+const char *dc_second_volume_of(const json_t *volume);
+
+struct dc_second_volume_spec {
+    const json_t *origin; /* The user's PV, whose storage the new PV points to. */
+    const char *volumes_ns;
+    /* The name of the new PVC. The PV gets the same name, prefixed with "decant-". */
+    const char *claim;
+    const char *label, *value; /* A label that identifies the owner of the new PV. */
+};
+int dc_second_volume_make(const struct dc_second_volume_spec *spec, json_t **ret,
+                          struct dc_err *err);
+int dc_second_volume_make_claim(const struct dc_second_volume_spec *spec, json_t **ret,
+                                struct dc_err *err);

@@ -1,0 +1,276 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * shared/volumes/device_clone.c - has the CSI driver clone a Block volume for a worker pod, and
+ * tracks the progress.
+ */
+#include "shared/volumes/device_clone.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/num.h"
+#include "base/time/clock.h"
+#include "runtime/schedule/schedule.h"
+#include "runtime/storage/new_claim.h"
+#include "runtime/storage/storage_class.h"
+#include "shared/agent_client/pod_lookup.h"
+#include "shared/volumes/new_pv_binding.h"
+#include "shared/volumes/node_selection.h"
+#include "shared/volumes/scratch_class.h"
+
+/*
+ * Repeated ProvisioningFailed events are the only sign that a driver cannot clone.
+ * csi-provisioner makes this many attempts in about 15 seconds.
+ */
+#define FAILURES_MAX 5
+/* The timeout for a clone, in case the provisioner stays silent or a quota rejects the PVC. */
+#define PATIENCE_MS (10 * 60 * 1000)
+
+/*
+ * After this many seconds, one failure is enough to fall back to a snapshot. csi-provisioner
+ * waits for minutes before it retries after INVALID_ARGUMENT.
+ */
+#define REFUSAL_S 30
+
+/* The suffix of the snapshot, and of the PVC that is restored from it. */
+#define BY_SNAPSHOT "-snapshot"
+
+static const char *get_name(const json_t *claim, const char *suffix,
+                            char ret[DC_DEVICE_CLONE_NAME_SIZE])
+{
+    (void)snprintf(ret, DC_DEVICE_CLONE_NAME_SIZE, DC_DEVICE_CLONE_PREFIX "%.*s%s",
+                   DC_UID_SIZE - 1, dc_uid(claim), suffix);
+    return ret;
+}
+
+static const json_t *find_object(struct dc_view *view, enum dc_kube_kind kind,
+                                 const json_t *claim, const char *suffix)
+{
+    char name[DC_DEVICE_CLONE_NAME_SIZE];
+
+    return claim ? dc_view_get(view, kind, dc_namespace(claim), get_name(claim, suffix, name))
+                 : NULL;
+}
+
+const json_t *dc_device_clone_find(struct dc_view *view, const json_t *claim)
+{
+    const json_t *restored = find_object(view, DC_KUBE_PVC, claim, BY_SNAPSHOT);
+
+    return restored ? restored : find_object(view, DC_KUBE_PVC, claim, "");
+}
+
+const json_t *dc_device_snapshot_find(struct dc_view *view, const json_t *claim)
+{
+    return find_object(view, DC_KUBE_SNAPSHOT, claim, BY_SNAPSHOT);
+}
+
+static const char *get_driver(const struct dc_device_clone_spec *spec)
+{
+    return dc_json_text_or_empty(spec->volume, "spec.csi.driver");
+}
+
+static const char *choose_class(const struct dc_device_clone_spec *spec)
+{
+    const struct dc_scratch_source source = {
+        .driver = get_driver(spec), .volume = spec->volume, .target_class = ""};
+
+    return dc_name(json_array_get(dc_scratch_classes(spec->view, &source), 0));
+}
+
+/*
+ * Chooses a VolumeSnapshotClass of the driver, preferring the default. Classes with Retain are
+ * skipped, because each read would leave a snapshot behind.
+ */
+static const json_t *choose_snapshot_class(const struct dc_device_clone_spec *spec)
+{
+    const json_t *classes = dc_view_all(spec->view, DC_KUBE_SNAPSHOTCLASS), *class,
+                 *best = NULL;
+    size_t i;
+
+    json_array_foreach (classes, i, class)
+        if (dc_json_text_is(class, "driver", get_driver(spec)) &&
+            dc_json_text_is(class, "deletionPolicy", "Delete") &&
+            (!best ||
+             dc_is_declared(class, "snapshot.storage.kubernetes.io/is-default-class", "true")))
+            best = class;
+    return best;
+}
+
+/* --- Choosing the next step --- */
+
+static bool is_overdue(const struct dc_device_clone_spec *spec)
+{
+    int64_t created_ms;
+
+    return dc_clock_parse(dc_json_text_or_empty(spec->claim, "metadata.creationTimestamp"),
+                          &created_ms) &&
+           spec->view->wall_ms - created_ms > PATIENCE_MS;
+}
+
+/* Returns the next step for a clone PVC that already has a volumeName. */
+static enum dc_device_clone_step check_bound(const struct dc_device_clone_spec *spec,
+                                             const json_t *clone)
+{
+    const json_t *volume = dc_view_get(spec->view, DC_KUBE_PV, NULL,
+                                       dc_json_text_or_empty(clone, "spec.volumeName"));
+
+    if (dc_volume_is_foreign(volume, clone))
+        return DC_DEVICE_CLONE_REFUSED;
+    if (volume && dc_json_text_is(clone, "status.phase", "Bound"))
+        return DC_DEVICE_CLONE_READY;
+    return is_overdue(spec) ? DC_DEVICE_CLONE_REFUSED : DC_DEVICE_CLONE_WAIT;
+}
+
+static bool is_recent(const struct dc_view *view, const json_t *object)
+{
+    return view->wall_ms / 1000 - dc_time_s(object, "metadata.creationTimestamp") < REFUSAL_S;
+}
+
+static enum dc_device_clone_step check_pending(const struct dc_device_clone_spec *spec,
+                                               const json_t *clone)
+{
+    const unsigned failures = dc_count_problems(spec->view, clone, "ProvisioningFailed");
+    const json_t *snapshot = dc_device_snapshot_find(spec->view, spec->claim);
+
+    if (dc_json_text_is(clone, "spec.dataSource.kind", "VolumeSnapshot") ||
+        !choose_snapshot_class(spec))
+        return failures >= FAILURES_MAX ? DC_DEVICE_CLONE_REFUSED : DC_DEVICE_CLONE_WAIT;
+    if (!snapshot)
+        return failures >= (is_recent(spec->view, clone) ? FAILURES_MAX : 1)
+                   ? DC_DEVICE_CLONE_CREATE
+                   : DC_DEVICE_CLONE_WAIT;
+    if (dc_json_bool(snapshot, "status.readyToUse"))
+        return DC_DEVICE_CLONE_CREATE;
+    return dc_json_at(snapshot, "status.error") && !is_recent(spec->view, snapshot)
+               ? DC_DEVICE_CLONE_REFUSED
+               : DC_DEVICE_CLONE_WAIT;
+}
+
+/* Local PVs need no clone, because the kubelet identifies them by PV name. */
+enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec *spec)
+{
+    if (!spec->claim || dc_json_at(spec->volume, "spec.local") ||
+        !dc_json_text_is(spec->volume, "spec.volumeMode", "Block"))
+        return DC_DEVICE_CLONE_NONE;
+    const json_t *clone = dc_device_clone_find(spec->view, spec->claim);
+
+    if (dc_json_is_deleting(clone))
+        return DC_DEVICE_CLONE_REFUSED;
+    if (clone && !dc_new_volume_is_awaited(clone))
+        return check_bound(spec, clone);
+    if (clone && dc_new_volume_find(spec->view, clone))
+        return DC_DEVICE_CLONE_BIND;
+    if (is_overdue(spec))
+        return DC_DEVICE_CLONE_REFUSED;
+    if (clone)
+        return check_pending(spec, clone);
+    if (!choose_class(spec)[0])
+        return DC_DEVICE_CLONE_REFUSED;
+    return dc_json_text_is(spec->claim, "status.phase", "Bound") ? DC_DEVICE_CLONE_CREATE
+                                                                 : DC_DEVICE_CLONE_WAIT;
+}
+
+const char *dc_device_clone_problem(const struct dc_device_clone_spec *spec)
+{
+    const char *problem =
+        dc_latest_problem(spec->view, dc_device_clone_find(spec->view, spec->claim));
+
+    if (!choose_class(spec)[0])
+        return "it has no StorageClass for temporary volumes";
+    return problem[0] ? problem : "nothing was reported in time";
+}
+
+const char *dc_device_clone_choose(const struct dc_device_clone_spec *spec,
+                                   char name[DC_DEVICE_CLONE_NAME_SIZE])
+{
+    if (dc_device_clone_next(spec) != DC_DEVICE_CLONE_READY)
+        return dc_name(spec->claim);
+    (void)snprintf(name, DC_DEVICE_CLONE_NAME_SIZE, "%s",
+                   dc_name(dc_device_clone_find(spec->view, spec->claim)));
+    return name;
+}
+
+/* --- Creating the clone --- */
+
+/*
+ * Chooses a node that can reach the source volume, or returns NULL. A WaitForFirstConsumer
+ * StorageClass provisions nothing without a node.
+ */
+static const char *choose_node(const struct dc_device_clone_spec *spec, const char *class)
+{
+    const struct dc_node_needs needs = {
+        .driver = get_driver(spec),
+        .volume = spec->volume,
+        .class = dc_view_get(spec->view, DC_KUBE_STORAGECLASS, NULL, class),
+        .agentless = true,
+        .after = "",
+        .spread = dc_json_text_or_empty(spec->claim, "metadata.uid")};
+    const char *node = dc_choose_node(spec->view, &needs);
+
+    return node[0] ? node : NULL;
+}
+
+static json_t *make_metadata(const struct dc_device_clone_spec *spec, const char *name,
+                             const char *node)
+{
+    const json_t *claim = spec->claim;
+
+    return json_pack(
+        "{ss ss s{ss ss* so} s{ss*} s[{ss ss ss ss}]}", "name", name, "namespace",
+        dc_json_text_or_empty(claim, "metadata.namespace"), "labels", DC_LABEL_NO_BACKUP,
+        "true", DC_LABEL_EXPORT_UID, dc_json_label(claim, DC_LABEL_EXPORT_UID),
+        DC_LABEL_GENERATION, json_sprintf("%" PRId64, spec->generation), "annotations",
+        DC_NOTE_SELECTED_NODE, node, "ownerReferences", "apiVersion", "v1", "kind",
+        "PersistentVolumeClaim", "name", dc_json_text_or_empty(claim, "metadata.name"), "uid",
+        dc_json_text_or_empty(claim, "metadata.uid"));
+}
+
+static json_t *make_snapshot(const struct dc_device_clone_spec *spec)
+{
+    char name[DC_DEVICE_CLONE_NAME_SIZE];
+
+    return json_pack("{ss ss so s{ss s{ss}}}", "apiVersion", DC_SNAPSHOT_GROUP "/v1", "kind",
+                     "VolumeSnapshot", "metadata",
+                     make_metadata(spec, get_name(spec->claim, BY_SNAPSHOT, name), NULL),
+                     "spec", "volumeSnapshotClassName", dc_name(choose_snapshot_class(spec)),
+                     "source", "persistentVolumeClaimName", dc_name(spec->claim));
+}
+
+/*
+ * Builds the clone PVC, restored from `snapshot` if that is not NULL. It is annotated so that
+ * it cannot bind to an existing PV (see new_pv_binding.h).
+ */
+static json_t *make_claim(const struct dc_device_clone_spec *spec, const json_t *snapshot)
+{
+    const char *class = choose_class(spec);
+    char name[DC_DEVICE_CLONE_NAME_SIZE];
+    json_t *source = snapshot ? json_pack("{ss ss ss}", "apiGroup", DC_SNAPSHOT_GROUP, "kind",
+                                          "VolumeSnapshot", "name", dc_name(snapshot))
+                              : json_pack("{ss ss}", "kind", "PersistentVolumeClaim", "name",
+                                          dc_name(spec->claim));
+    dc_autojson json_t *clone = json_pack(
+        "{ss ss so s{s[s] ss ss sO* so}}", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
+        "metadata",
+        make_metadata(spec, get_name(spec->claim, snapshot ? BY_SNAPSHOT : "", name),
+                      choose_node(spec, class)),
+        "spec", "accessModes", "ReadWriteOnce", "storageClassName", class, "volumeMode",
+        "Block", "resources", dc_json_at(spec->claim, "spec.resources"), "dataSource", source);
+
+    return dc_new_volume_mark(dc_json_at(clone, "metadata.annotations"), get_driver(spec))
+               ? dc_steal(clone)
+               : NULL;
+}
+
+void dc_device_clone_advance(const struct dc_device_clone_spec *spec, struct dc_outcome *out)
+{
+    const json_t *clone = dc_device_clone_find(spec->view, spec->claim);
+    const json_t *volume = dc_new_volume_find(spec->view, clone);
+    const json_t *snapshot = dc_device_snapshot_find(spec->view, spec->claim);
+
+    if (volume)
+        dc_new_volume_bind(clone, volume, out);
+    else if (clone && !snapshot)
+        dc_create(out, DC_KUBE_SNAPSHOT, make_snapshot(spec));
+    else
+        dc_create_claim(spec->view, spec->claim, make_claim(spec, snapshot), out);
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * shared/volumes/device_clone.h - gives a worker pod a CSI clone of a user's Block volume to
+ * read.
+ *
+ * The kubelet identifies a volume by its handle, and stages a device only once, in a directory
+ * named after the first PV (v1.36: GenerateMapVolumeFunc, csi_block.go). Suppose that a worker
+ * used a second PV for the same device, and the user's pod landed on the same node. That pod
+ * would be published from an empty staging directory, and would never start. Nothing can hold
+ * the user's pod back, so the second PV is used only as a clone source:
+ *
+ *     the second PV's PVC is Bound -> create a PVC with that dataSource
+ *         -> bind the new PV -> the worker mounts the clone
+ *
+ * The clone is owned by the second PV's PVC, and is deleted with it. A driver that cannot clone
+ * is asked to restore a snapshot. If that fails too, the worker mounts the second PV.
+ */
+#pragma once
+#include <stdint.h>
+
+#include "base/text/json.h"
+#include "plan/observed_source.h"
+#include "runtime/frame/reconciler.h"
+#include "runtime/frame/view.h"
+#include "runtime/names.h"
+
+#define DC_DEVICE_CLONE_PREFIX    "device-"
+#define DC_DEVICE_CLONE_NAME_SIZE (DC_UID_SIZE + 20)
+
+/* Describes the Block volume to clone. The struct does not own its pointers. */
+struct dc_device_clone_spec {
+    struct dc_view *view;
+    /* The PVC in the volumes namespace that points to the user's storage. */
+    const json_t *claim;
+    const json_t *volume; /* The user's PV. */
+    int64_t generation;   /* The export's generation, which becomes a label of the clone. */
+};
+
+enum dc_device_clone_step dc_device_clone_next(const struct dc_device_clone_spec *spec);
+
+/* Returns a message that explains DC_DEVICE_CLONE_REFUSED. */
+const char *dc_device_clone_problem(const struct dc_device_clone_spec *spec);
+
+/* Queues the API request for the step DC_DEVICE_CLONE_CREATE or DC_DEVICE_CLONE_BIND. */
+void dc_device_clone_advance(const struct dc_device_clone_spec *spec, struct dc_outcome *out);
+
+/* Returns the PVC that clones `claim`, whether or not it is bound yet, or NULL. */
+const json_t *dc_device_clone_find(struct dc_view *view, const json_t *claim);
+/* The snapshot that was taken in place of a clone, or NULL. */
+const json_t *dc_device_snapshot_find(struct dc_view *view, const json_t *claim);
+/*
+ * Returns the name of the PVC that the worker must mount: the clone if it is ready, otherwise
+ * `spec->claim`.
+ */
+const char *dc_device_clone_choose(const struct dc_device_clone_spec *spec,
+                                   char name[DC_DEVICE_CLONE_NAME_SIZE]);

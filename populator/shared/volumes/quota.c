@@ -1,0 +1,318 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * shared/volumes/quota.c - collects the limits that apply to a PVC, and charges the other PVCs
+ * to them.
+ */
+#include "shared/volumes/quota.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text/text_list.h"
+#include "chain/lineage.h"
+#include "runtime/names.h"
+#include "runtime/process/runtime.h"
+#include "runtime/storage/storage_class.h"
+
+/* --- Scopes: as in Kubernetes, pkg/quota/v1/evaluator/core/persistent_volume_claims.go --- */
+
+/* The only scope that can match a PVC. */
+#define PVC_SCOPE "VolumeAttributesClass"
+
+static bool matches_scope(const json_t *claim, const char *scope, const char *relation,
+                          const json_t *values)
+{
+    static const char *const paths[] = {
+        "spec.volumeAttributesClassName", "status.currentVolumeAttributesClassName",
+        "status.modifyVolumeStatus.targetVolumeAttributesClassName"};
+    unsigned classes = 0, listed = 0;
+
+    if (!scope || strcmp(scope, PVC_SCOPE) != 0)
+        return false;
+    for (size_t i = 0; i < DC_LEN(paths); i++) {
+        const char *name = dc_json_text_or_empty(claim, paths[i]);
+
+        classes += name[0] != '\0';
+        listed += name[0] && dc_json_texts_have(values, name);
+    }
+    if (strcmp(relation, "In") == 0)
+        return listed > 0;
+    if (strcmp(relation, "NotIn") == 0)
+        return classes == 0 || listed < classes;
+    return (strcmp(relation, "Exists") == 0) == (classes > 0);
+}
+
+static bool is_in_scope(const json_t *quota, const json_t *claim)
+{
+    const json_t *term;
+    size_t i;
+
+    json_array_foreach (dc_json_at(quota, "spec.scopes"), i, term)
+        if (!matches_scope(claim, json_string_value(term), "Exists", NULL))
+            return false;
+    json_array_foreach (dc_json_at(quota, "spec.scopeSelector.matchExpressions"), i, term)
+        if (!matches_scope(claim, dc_json_str(term, "scopeName"),
+                           dc_json_text_or_empty(term, "operator"),
+                           json_object_get(term, "values")))
+            return false;
+    return true;
+}
+
+/* --- Limits --- */
+
+enum unit { CLAIMS, BYTES };
+
+static const char *const unit_names[] = {
+    [CLAIMS] = "persistentvolumeclaims", [BYTES] = "requests.storage"};
+
+struct resource {
+    const char *class; /* NULL means all StorageClasses. */
+    enum unit unit;
+};
+
+struct limit {
+    const json_t *quota;
+    struct resource resource;
+    const char *text; /* The limit as the quota specifies it. */
+    uint64_t left;
+};
+
+struct limits {
+    struct limit *all;
+    size_t n;
+};
+
+static void free_limits(struct limits *limits)
+{
+    free(limits->all);
+}
+
+static const char *get_limit_text(const json_t *quota, struct resource r)
+{
+    char key[DC_CLASS_NAME_SIZE + 64];
+
+    (void)snprintf(key, sizeof key, "%s%s%s", r.class ? r.class : "",
+                   r.class ? ".storageclass.storage.k8s.io/" : "", unit_names[r.unit]);
+    return json_string_value(json_object_get(dc_json_at(quota, "spec.hard"), key));
+}
+
+/*
+ * Collects the ResourceQuota limits on `resources` that apply to the PVC. Returns false if out
+ * of memory.
+ */
+static bool find_limits(struct dc_view *v, const json_t *claim,
+                        const struct resource *resources, size_t n, struct limits *ret)
+{
+    const json_t *quotas = dc_view_in_namespace(v, DC_KUBE_RESOURCEQUOTA, dc_namespace(claim));
+    const json_t *quota;
+    size_t i;
+
+    ret->all = calloc(json_array_size(quotas) * n + 1, sizeof *ret->all);
+    if (!ret->all)
+        return false;
+    json_array_foreach (quotas, i, quota) {
+        for (size_t r = 0; r < n; r++) {
+            struct limit limit = {quota, resources[r], get_limit_text(quota, resources[r]), 0};
+
+            if (limit.text && is_in_scope(quota, claim) &&
+                dc_parse_quantity(limit.text, &limit.left))
+                ret->all[ret->n++] = limit;
+        }
+    }
+    return true;
+}
+
+static uint64_t get_request(const json_t *claim)
+{
+    return dc_json_quantity(claim, "spec.resources.requests.storage");
+}
+
+/*
+ * Returns the size to charge for a PVC, including any space that a restore adds to its request.
+ */
+static uint64_t find_size(struct dc_view *v, const json_t *claim)
+{
+    char name[DC_HIDDEN_CLAIM_NAME_SIZE];
+    const json_t *volume =
+        dc_view_get(v, DC_KUBE_PV, NULL, dc_json_str(claim, "spec.volumeName"));
+    const json_t *hidden = dc_view_get(v, DC_KUBE_PVC, v->config->volumes_ns,
+                                       dc_hidden_claim_name(dc_uid(claim), name));
+    const uint64_t given = dc_json_annotation(volume, DC_NOTE_LINEAGE)
+                               ? dc_json_quantity(volume, "spec.capacity.storage")
+                               : get_request(hidden);
+
+    return DC_MAX(given, get_request(claim));
+}
+
+/*
+ * Returns whether the PVC uses this StorageClass, directly or through a front class that
+ * delegates to it.
+ */
+static bool counts_for_class(struct dc_view *v, const json_t *claim, const char *class)
+{
+    const char *real = dc_claim_class_name(v, claim);
+
+    return real &&
+           (strcmp(real, class) == 0 || dc_json_text_is(claim, "spec.storageClassName", class));
+}
+
+static uint64_t get_usage(struct dc_view *v, const struct limit *limit, const json_t *claim,
+                          uint64_t bytes)
+{
+    const struct resource r = limit->resource;
+
+    if (!is_in_scope(limit->quota, claim) || (r.class && !counts_for_class(v, claim, r.class)))
+        return 0;
+    return r.unit == CLAIMS ? 1 : bytes;
+}
+
+static void charge_claim(struct dc_view *v, struct limits *limits, const json_t *claim)
+{
+    const uint64_t bytes = find_size(v, claim);
+
+    for (struct limit *l = limits->all; l < limits->all + limits->n; l++) {
+        const uint64_t usage = get_usage(v, l, claim, bytes);
+
+        l->left -= DC_MIN(l->left, usage);
+    }
+}
+
+/* Returns a limit that the PVC would exceed with a PV of this size, or NULL. */
+static const struct limit *find_exceeded(struct dc_view *v, const struct limits *limits,
+                                         const json_t *claim, uint64_t bytes)
+{
+    for (const struct limit *l = limits->all; l < limits->all + limits->n; l++)
+        if (get_usage(v, l, claim, bytes) > l->left)
+            return l;
+    return NULL;
+}
+
+/* --- A PV that is larger than its PVC --- */
+
+static bool fits_quotas(struct dc_view *v, const json_t *claim, uint64_t bytes)
+{
+    const struct resource resources[] = {{NULL, BYTES},
+                                         {dc_json_str(claim, "spec.storageClassName"), BYTES},
+                                         {dc_claim_class_name(v, claim), BYTES}};
+    DC_AUTO(free_limits) struct limits limits = {0};
+    size_t i;
+
+    if (!find_limits(v, claim, resources, DC_LEN(resources), &limits))
+        return false;
+    if (limits.n == 0)
+        return true;
+    const json_t *claims = dc_view_in_namespace(v, DC_KUBE_PVC, dc_namespace(claim)), *other;
+
+    json_array_foreach (claims, i, other)
+        if (!dc_json_is_same_object(other, claim))
+            charge_claim(v, &limits, other);
+    return !find_exceeded(v, &limits, claim, bytes);
+}
+
+static bool fits_range(const json_t *range, uint64_t bytes)
+{
+    const json_t *limit =
+        dc_json_find(dc_json_at(range, "spec.limits"), "type", "PersistentVolumeClaim");
+
+    return !dc_json_at(limit, "max.storage") || bytes <= dc_json_quantity(limit, "max.storage");
+}
+
+static bool is_listed(struct dc_view *v, enum dc_kube_kind kind)
+{
+    return dc_view_has_kind(v, kind) && dc_caches_are_filled(v->caches, kind);
+}
+
+bool dc_quota_allows_size(struct dc_view *v, const json_t *claim, uint64_t bytes)
+{
+    const json_t *ranges = dc_view_in_namespace(v, DC_KUBE_LIMITRANGE, dc_namespace(claim)),
+                 *item;
+    size_t i;
+
+    json_array_foreach (ranges, i, item)
+        if (!fits_range(item, bytes))
+            return false;
+    return fits_quotas(v, claim, bytes) && is_listed(v, DC_KUBE_RESOURCEQUOTA) &&
+           is_listed(v, DC_KUBE_LIMITRANGE);
+}
+
+/* --- Front classes, which delegate provisioning to another StorageClass --- */
+
+/*
+ * Whether Kubernetes counts the PVC, or it has a volume, or a temporary PVC holds one for it.
+ */
+static bool uses_storage(struct dc_view *v, const json_t *claim, const char *class)
+{
+    return dc_json_text_is(claim, "spec.storageClassName", class) ||
+           dc_json_text_is(claim, "status.phase", "Bound") ||
+           json_array_size(dc_view_labelled(v, DC_KUBE_PVC, v->config->volumes_ns,
+                                            DC_LABEL_CLAIM_UID, dc_uid(claim))) > 0;
+}
+
+static int compare_age(const void *left, const void *right)
+{
+    const json_t *const *a = left, *const *b = right;
+    const int order = dc_json_compare_creation(*a, *b);
+
+    return order != 0 ? order : strcmp(dc_name(*a), dc_name(*b));
+}
+
+/*
+ * Charges the PVCs that use storage, and older pending PVCs that fit. PVCs that are reconciled
+ * at the same time thus agree on which gets the remaining quota. Returns false if out of
+ * memory.
+ */
+static bool charge_earlier_claims(struct dc_view *v, const json_t *claim, const char *class,
+                                  struct limits *limits)
+{
+    const json_t *claims = dc_view_in_namespace(v, DC_KUBE_PVC, dc_namespace(claim)), *other;
+    const json_t **older = calloc(json_array_size(claims) + 1, sizeof(const json_t *));
+    size_t i, n = 0;
+
+    if (!older)
+        return false;
+    json_array_foreach (claims, i, other) {
+        if (!counts_for_class(v, other, class) || dc_json_is_same_object(other, claim))
+            continue;
+        if (uses_storage(v, other, class))
+            charge_claim(v, limits, other);
+        else if (compare_age(&other, &claim) < 0)
+            older[n++] = other;
+    }
+    qsort(older, n, sizeof(const json_t *), compare_age);
+    for (i = 0; i < n; i++)
+        if (!find_exceeded(v, limits, older[i], get_request(older[i])))
+            charge_claim(v, limits, older[i]);
+    free(older);
+    return true;
+}
+
+int dc_check_front_quota(struct dc_view *v, const json_t *claim, struct dc_err *err)
+{
+    const char *class = dc_class_behind(dc_view_get(
+        v, DC_KUBE_STORAGECLASS, NULL, dc_json_str(claim, "spec.storageClassName")));
+    const struct resource resources[] = {{class, CLAIMS}, {class, BYTES}};
+    DC_AUTO(free_limits) struct limits limits = {0};
+
+    /* In the volumes namespace, Kubernetes applies the quota to the temporary PVC. */
+    if (!class || strcmp(dc_namespace(claim), v->config->volumes_ns) == 0)
+        return 0;
+    if (!find_limits(v, claim, resources, DC_LEN(resources), &limits) ||
+        (limits.n > 0 && !charge_earlier_claims(v, claim, class, &limits)))
+        return dc_fail(err, DC_NO_MEMORY, 0, "quota of StorageClass %s", class);
+    if (!dc_caches_are_filled(v->caches, DC_KUBE_RESOURCEQUOTA))
+        return dc_fail(err, DC_UNAVAILABLE, 0,
+                       "the controller has not been able to list ResourceQuotas yet. If this "
+                       "persists, restore its RBAC rules with helm upgrade or kubectl apply "
+                       "-k, as you installed Decant");
+    const struct limit *exceeded = find_exceeded(v, &limits, claim, get_request(claim));
+
+    if (!exceeded)
+        return 0;
+    return dc_fail(err, DC_DENIED, 0,
+                   "ResourceQuota %s limits %s of StorageClass %s to %s, and this PVC would "
+                   "exceed that. Raise the quota or delete another PVC; Decant then continues",
+                   dc_name(exceeded->quota), unit_names[exceeded->resource.unit], class,
+                   exceeded->text);
+}

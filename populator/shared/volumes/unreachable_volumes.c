@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+/* shared/volumes/unreachable_volumes.c - distinguishes node-local volumes from zonal ones. */
+#include "shared/volumes/unreachable_volumes.h"
+
+#include <string.h>
+
+#include "base/num.h"
+#include "base/text/text_list.h"
+#include "runtime/schedule/schedule.h"
+#include "runtime/storage/traits.h"
+#include "shared/volumes/node_selection.h"
+
+/* How long a new node may take to start its CSI plugin and its agent. */
+#define NODE_START_S 300
+
+static const json_t *get_terms(const json_t *volume)
+{
+    return dc_json_at(volume, "spec.nodeAffinity.required.nodeSelectorTerms");
+}
+
+static bool identifies_node(const char *label)
+{
+    static const char *const names[] = {"host", "hostname", "node", "nodename", "nodeid"};
+    const char *slash = strrchr(label, '/');
+
+    return dc_texts_have(names, DC_LEN(names), slash ? slash + 1 : label);
+}
+
+static bool selects_nodes_by_name(const json_t *volume)
+{
+    const json_t *term = json_array_get(get_terms(volume), 0), *expression;
+    size_t i;
+
+    json_array_foreach (json_object_get(term, "matchExpressions"), i, expression)
+        if (identifies_node(dc_json_text_or_empty(expression, "key")))
+            return true;
+    return json_array_size(json_object_get(term, "matchFields")) > 0;
+}
+
+static bool is_node_local(struct dc_view *view, const json_t *volume)
+{
+    const enum dc_volume_lifetime lifetime =
+        dc_volume_traits(volume, dc_class_of(view, volume)).lifetime;
+
+    return lifetime == DC_LIFETIME_BY_AFFINITY ? selects_nodes_by_name(volume)
+                                               : lifetime == DC_LOST_WITH_NODE;
+}
+
+bool dc_volume_has_no_node(struct dc_view *view, const json_t *volume)
+{
+    const json_t *nodes = get_terms(volume) ? dc_view_all(view, DC_KUBE_NODE) : NULL, *node;
+    size_t i;
+
+    json_array_foreach (nodes, i, node)
+        if (!dc_node_gone(node) && dc_volume_fits_node(volume, node))
+            return false;
+    return get_terms(volume) != NULL;
+}
+
+bool dc_volume_stranded(struct dc_view *view, const json_t *volume)
+{
+    return dc_volume_has_no_node(view, volume) && is_node_local(view, volume);
+}
+
+bool dc_volume_awaits_node(struct dc_view *view, const json_t *volume)
+{
+    if (!get_terms(volume) || is_node_local(view, volume))
+        return false;
+
+    const json_t *nodes = dc_view_all(view, DC_KUBE_NODE), *node;
+    size_t i;
+
+    json_array_foreach (nodes, i, node)
+        if (!dc_node_gone(node) && !dc_node_down(node) && dc_volume_fits_node(volume, node) &&
+            view->wall_ms / 1000 - dc_time_s(node, "metadata.creationTimestamp") > NODE_START_S)
+            return false;
+    return true;
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * shared/worker_pod/worker_launch.h - creates and observes a worker pod, for PVCs and exports
+ * alike.
+ */
+#pragma once
+#include "shared/volumes/clone_source_pvc.h"
+#include "shared/worker_pod/worker_pod.h"
+
+enum dc_launch_step {
+    DC_LAUNCH_NONE,
+    DC_LAUNCH_READ_AUTHORITY,
+    DC_LAUNCH_CREATE_SECRET,
+    DC_LAUNCH_CREATE_POD,
+};
+
+/*
+ * Queues the next API request for launching a worker, and returns that step. `answered` is the
+ * step whose response is in the view. An existing Secret is reused. On failure, returns
+ * DC_LAUNCH_NONE and sets `*err`.
+ */
+enum dc_launch_step dc_launch_worker(struct dc_view *view, const struct dc_worker_spec *spec,
+                                     enum dc_launch_step answered, struct dc_outcome *out,
+                                     struct dc_err *err);
+
+/*
+ * Describes the extra PV and PVC through which a pod in the volumes namespace mounts a user's
+ * volume. See shared/volumes/clone_source_pvc.h.
+ */
+struct dc_second_volume_request {
+    struct dc_second_volume_spec spec;
+    const json_t *volume; /* The second PV, or NULL if it does not exist yet. */
+    const json_t *user;   /* The PVC whose labels the cluster's policies may require. */
+    bool labels_claim;    /* The new PVC gets spec.label too. */
+};
+
+/*
+ * Creates the second PV or, once that exists, its PVC. After a crash, the owner of either can
+ * be found from its label or name.
+ */
+int dc_launch_second_volume(struct dc_view *view,
+                            const struct dc_second_volume_request *request,
+                            struct dc_outcome *out, struct dc_err *err);
+
+/* Like dc_worker_report(), with the latest event about the pod. */
+void dc_inspect_worker(struct dc_view *view, const json_t *pod, const json_t *template,
+                       struct dc_worker_report *ret);

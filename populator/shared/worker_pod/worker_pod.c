@@ -1,0 +1,565 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * shared/worker_pod/worker_pod.c - builds worker pods and their Secrets (Kubernetes API
+ * reference v1.36).
+ *
+ * The administrator's PodTemplate provides the image, resources, priority and placement. This
+ * file adds the PVC, the certificate and the security context. Pods meet the "restricted" Pod
+ * Security level unless they need root: block devices belong to root unless the container
+ * runtime changes their owner, and only root can set the owners of files.
+ */
+#include "shared/worker_pod/worker_pod.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/crypto/digest.h"
+#include "base/crypto/signed_token.h"
+#include "base/num.h"
+#include "base/text/json.h"
+#include "base/text/text.h"
+#include "plan/shared_worker.h"
+#include "runtime/certs/certs.h"
+#include "runtime/process/runtime.h"
+#include "runtime/sidecars.h"
+#include "shared/volumes/clone_source_pvc.h"
+
+#define TLS_DIR     "/etc/decant/tls"
+#define BLOCK_PATH  "/dev/decant-volume"
+#define VOLUME_PATH "/volume"
+/* Where a clone's source volume appears in the container. */
+#define SOURCE_BLOCK "/dev/decant-source"
+#define SOURCE_PATH  "/source"
+/* A worker for several PVCs has its volumes here, each named by its temporary PVC's UID. */
+#define BLOCKS_PATH  "/dev/decant-volumes"
+#define VOLUMES_PATH "/volumes"
+
+const char *dc_worker_secret_name(const char *hidden_uid, int64_t generation,
+                                  char ret[DC_WORKER_SECRET_SIZE])
+{
+    (void)snprintf(ret, DC_WORKER_SECRET_SIZE, "worker-%.*s-%" PRId64, DC_UID_SIZE - 1,
+                   hidden_uid, generation);
+    return ret;
+}
+
+const char *dc_export_pod_name(const char *uid, char ret[DC_EXPORT_POD_NAME_SIZE])
+{
+    (void)snprintf(ret, DC_EXPORT_POD_NAME_SIZE, "lend-%.*s", DC_UID_SIZE - 1, uid);
+    return ret;
+}
+
+const json_t *dc_worker_template(struct dc_view *view)
+{
+    return dc_view_get(view, DC_KUBE_PODTEMPLATE, view->config->ns, DC_WORKER_TEMPLATE);
+}
+
+void dc_worker_hash(const json_t *template, char ret[DC_WORKER_HASH_SIZE])
+{
+    dc_autofree char *text = dc_json_text(json_object_get(template, "template"));
+    char hex[DC_SHA256_HEX];
+    struct dc_err ignored = {0};
+
+    ret[0] = '\0';
+    if (text && dc_sha256_hex(text, strlen(text), hex, &ignored) == 0)
+        (void)snprintf(ret, DC_WORKER_HASH_SIZE, "%.16s", hex);
+}
+
+/* --- JSON helpers --- */
+
+/*
+ * Sets a key unless the PodTemplate has set it. Takes ownership of `value`, and returns false
+ * if out of memory.
+ */
+static bool set_default(json_t *object, const char *key, json_t *value)
+{
+    if (!json_object_get(object, key))
+        return dc_json_put(object, key, value);
+    json_decref(value);
+    return true;
+}
+
+/*
+ * Gets the host name by which decant-gateway finds and authenticates an Upload's worker.
+ * Returns false for other sources.
+ */
+static bool upload_host(const json_t *hidden, char ret[DC_UPLOAD_HOST_SIZE])
+{
+    dc_autojson json_t *used = NULL;
+    struct dc_err ignored = {0};
+    char upload[512];
+
+    if (dc_hidden_claim_source(hidden, &used, &ignored) != 0 ||
+        !dc_json_text_is(used, "kind", "Upload"))
+        return false;
+    const char *ns = dc_json_label(hidden, DC_LABEL_CLAIM_NS);
+    (void)snprintf(upload, sizeof upload, "%s/%s", ns ? ns : "",
+                   dc_json_text_or_empty(used, "name"));
+    return dc_upload_host(upload, ret, &ignored) == 0;
+}
+
+/* --- The security context --- */
+
+/*
+ * Returns whether the template requires a non-root user. The container runtime is then assumed
+ * to make block devices accessible to that user.
+ */
+static bool forbids_root(const json_t *context)
+{
+    return dc_json_bool(context, "runAsNonRoot") || dc_json_int(context, "runAsUser") > 0;
+}
+
+static bool is_root(const struct dc_worker_spec *spec, const json_t *pod)
+{
+    return !forbids_root(json_object_get(pod, "securityContext")) &&
+           (spec->block || spec->archive || spec->copied);
+}
+
+bool dc_worker_regroups(const json_t *template)
+{
+    const json_t *context = dc_json_at(template, "template.spec.securityContext");
+
+    return forbids_root(context) || json_object_get(context, "fsGroup");
+}
+
+static bool is_block(const json_t *volume)
+{
+    return dc_json_text_is(volume, "spec.volumeMode", "Block");
+}
+
+/*
+ * Returns whether to mount the source writable for journal replay. An fsGroup prevents this,
+ * except in a pod that only serves the source and so can drop its fsGroup.
+ */
+static bool has_writable_source(const struct dc_worker_spec *spec)
+{
+    return spec->replays && !is_block(spec->copied) &&
+           (spec->exports || !dc_worker_regroups(spec->template));
+}
+
+/*
+ * Turns the fsGroup into a supplemental group, so that the kubelet does not change file
+ * ownership.
+ */
+static bool drop_fs_group(json_t *pod)
+{
+    json_t *context = json_object_get(pod, "securityContext");
+    json_t *group = json_object_get(context, "fsGroup");
+
+    if (group && !dc_json_append(context, "supplementalGroups", json_incref(group)))
+        return false;
+    (void)json_object_del(context, "fsGroup");
+    return true;
+}
+
+static bool secure_pod(json_t *pod, bool root)
+{
+    json_t *context = dc_json_object_at(pod, "securityContext");
+    json_int_t uid = root ? 0 : DC_WORKER_UID;
+
+    if (!context ||
+        !set_default(context, "seccompProfile", json_pack("{ss}", "type", "RuntimeDefault")) ||
+        !set_default(context, "runAsUser", json_integer(uid)) ||
+        !set_default(context, "runAsGroup", json_integer(uid)))
+        return false;
+    if (root)
+        return true;
+    return dc_json_put(context, "runAsNonRoot", json_true()) &&
+           set_default(context, "fsGroup", json_integer(DC_WORKER_UID)) &&
+           set_default(context, "fsGroupChangePolicy", json_string("OnRootMismatch"));
+}
+
+/*
+ * Returns the last value of an option in the container's arguments, or `usual` if it is absent.
+ */
+static const char *get_option(const json_t *container, const char *option, const char *usual)
+{
+    const json_t *args = json_object_get(container, "args"), *item;
+    const char *value = usual;
+    size_t i;
+
+    json_array_foreach (args, i, item) {
+        const char *arg = json_is_string(item) ? json_string_value(item) : "";
+        const char *next = json_string_value(json_array_get(args, i + 1));
+
+        if (strncmp(arg, option, strlen(option)) != 0)
+            continue;
+        arg += strlen(option);
+        if (arg[0] == '=')
+            value = arg + 1;
+        else if (arg[0] == '\0' && next)
+            value = next;
+    }
+    return value;
+}
+
+/*
+ * Returns the minimal capabilities, all within the "baseline" Pod Security level. They let the
+ * worker access other users' files and set owners, modes and attributes, and let the sandbox
+ * chroot into the volume.
+ */
+static json_t *make_capabilities(const json_t *container, const struct dc_worker_spec *spec,
+                                 bool root)
+{
+    const bool confines = strcmp(get_option(container, "--confinement", "auto"), "off") != 0;
+
+    if (root && spec->image[0]) /* Disks in container images belong to QEMU's user. */
+        return json_pack("{s[s] s[s]}", "drop", "ALL", "add", "DAC_OVERRIDE");
+    if (!root || !(spec->archive || spec->copied))
+        return json_pack("{s[s]}", "drop", "ALL");
+    return json_pack("{s[s] s[ssssss*s*]}", "drop", "ALL", "add", "CHOWN", "DAC_OVERRIDE",
+                     "FOWNER", "FSETID", "SETFCAP",
+                     spec->copied || spec->device_nodes ? "MKNOD" : NULL,
+                     confines ? "SYS_CHROOT" : NULL);
+}
+
+/*
+ * Returns whether the state directory, which holds the journal and temporary qcow2 data, is on
+ * a mounted volume.
+ */
+static bool has_state_volume(const json_t *container)
+{
+    const char *dir = get_option(container, "--state-dir", "/var/lib/decant");
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (json_object_get(container, "volumeMounts"), i, item) {
+        const char *mount = dc_json_text_or_empty(item, "mountPath");
+
+        if (dc_path_in(dir, mount, strlen(mount)))
+            return true;
+    }
+    return false;
+}
+
+static bool secure_container(json_t *container, const struct dc_worker_spec *spec, bool root)
+{
+    json_t *context = dc_json_object_at(container, "securityContext");
+
+    return context && set_default(context, "allowPrivilegeEscalation", json_false()) &&
+           set_default(context, "readOnlyRootFilesystem",
+                       json_boolean(has_state_volume(container))) &&
+           set_default(context, "capabilities", make_capabilities(container, spec, root));
+}
+
+/* --- The pod --- */
+
+/*
+ * Adds a PVC to the pod as the block device `device` or, if that is NULL, mounted at `path`.
+ * `read_only` applies to the pod's volume, and so reaches the CSI driver.
+ */
+static bool add_claim(json_t *pod, json_t *container, const char *volume, const char *claim,
+                      const char *device, const char *path, bool read_only)
+{
+    json_t *use = device
+                      ? json_pack("{ss ss}", "name", volume, "devicePath", device)
+                      : json_pack("{ss ss so*}", "name", volume, "mountPath", path, "readOnly",
+                                  strcmp(path, SOURCE_PATH) == 0 ? json_true() : NULL);
+
+    return dc_json_append(container, device ? "volumeDevices" : "volumeMounts", use) &&
+           dc_json_append(pod, "volumes",
+                          json_pack("{ss s{ss sb}}", "name", volume, "persistentVolumeClaim",
+                                    "claimName", claim, "readOnly", read_only));
+}
+
+static const char *claim_uid(const struct dc_worker_spec *spec)
+{
+    const char *of = dc_json_label(spec->hidden, DC_LABEL_CLAIM_UID);
+
+    return of ? of : "";
+}
+
+static const char *hidden_name(const struct dc_worker_spec *spec)
+{
+    return dc_json_text_or_empty(spec->hidden, "metadata.name");
+}
+
+/* Adds the volume with index `i` to a worker that populates several PVCs. */
+static bool add_shared_volume(json_t *pod, json_t *container, const struct dc_worker_spec *spec,
+                              const json_t *hidden, size_t i)
+{
+    const char *uid = dc_json_text_or_empty(hidden, "metadata.uid");
+    char path[sizeof BLOCKS_PATH + DC_UID_SIZE + 1], name[32];
+
+    (void)snprintf(name, sizeof name, "decant-volume-%zu", i);
+    (void)snprintf(path, sizeof path, "%s/%s", spec->block ? BLOCKS_PATH : VOLUMES_PATH, uid);
+    return add_claim(pod, container, name, dc_json_text_or_empty(hidden, "metadata.name"),
+                     spec->block ? path : NULL, path, false);
+}
+
+static bool add_shared_volumes(json_t *pod, json_t *container,
+                               const struct dc_worker_spec *spec)
+{
+    const json_t *hidden;
+    size_t i;
+
+    if (!add_shared_volume(pod, container, spec, spec->hidden, 0))
+        return false;
+    json_array_foreach (spec->others, i, hidden)
+        if (!add_shared_volume(pod, container, spec, hidden, i + 1))
+            return false;
+    return true;
+}
+
+/* Adds the target volume if this pod writes it, and the source volume if this pod reads it. */
+static bool add_volumes(json_t *pod, json_t *container, const struct dc_worker_spec *spec)
+{
+    bool reads = spec->copied && (spec->exports || !spec->two_pods);
+    const char *device = reads && is_block(spec->copied) ? SOURCE_BLOCK : NULL;
+    char source[DC_SHARED_SNAPSHOT_NAME_SIZE];
+    const char *claim = spec->source_claim;
+
+    if (!claim)
+        claim =
+            spec->for_people ? hidden_name(spec) : dc_copy_source_name(claim_uid(spec), source);
+    if (spec->others)
+        return add_shared_volumes(pod, container, spec);
+    if (!spec->exports && !add_claim(pod, container, "decant-volume", hidden_name(spec),
+                                     spec->block ? BLOCK_PATH : NULL, VOLUME_PATH, false))
+        return false;
+    if (!reads)
+        return true;
+    return dc_json_append(container, "args",
+                          json_sprintf("--%s=%s", spec->exports ? "volume" : "source-volume",
+                                       device ? device : SOURCE_PATH)) &&
+           add_claim(pod, container, "decant-source", claim, device, SOURCE_PATH,
+                     !device && !has_writable_source(spec));
+}
+
+static bool add_tls(json_t *pod, json_t *container, const struct dc_worker_spec *spec)
+{
+    const char *uid = dc_json_text_or_empty(spec->hidden, "metadata.uid");
+    char name[DC_WORKER_SECRET_SIZE];
+    /* The files of a Secret volume belong to root and to the fsGroup. */
+    bool is_readable = dc_json_at(pod, "securityContext.fsGroup") ||
+                       dc_json_int(pod, "securityContext.runAsUser") == 0;
+
+    dc_worker_secret_name(uid, spec->generation, name);
+    return dc_json_append(container, "volumeMounts",
+                          json_pack("{ss ss sb}", "name", "decant-tls", "mountPath", TLS_DIR,
+                                    "readOnly", 1)) &&
+           dc_json_append(pod, "volumes",
+                          json_pack("{ss s{ss si}}", "name", "decant-tls", "secret",
+                                    "secretName", name, "defaultMode",
+                                    is_readable ? 0400 : 0444));
+}
+
+static bool add_args(json_t *container, const struct dc_worker_spec *spec)
+{
+    const char *id = spec->for_people ? hidden_name(spec)
+                                      : dc_json_text_or_empty(spec->hidden, "metadata.uid");
+    const char *volume = spec->block ? "--volume=" BLOCK_PATH : "--volume=" VOLUME_PATH;
+
+    if (spec->others)
+        return dc_json_append(container, "args", json_string("--worker")) &&
+               dc_json_append(container, "args",
+                              json_string(spec->block ? "--volumes=" BLOCKS_PATH
+                                                      : "--volumes=" VOLUMES_PATH)) &&
+               dc_json_append(container, "args", json_string("--tls-dir=" TLS_DIR));
+    return dc_json_append(container, "args", json_string("--worker")) &&
+           dc_json_append(container, "args", json_string(spec->exports ? "--lend" : volume)) &&
+           dc_json_append(container, "args", json_sprintf("--fill=%s", id)) &&
+           dc_json_append(container, "args", json_string("--tls-dir=" TLS_DIR));
+}
+
+static bool copy_label(json_t *to, const json_t *hidden, const char *key)
+{
+    const char *value = dc_json_label(hidden, key);
+
+    return !value || dc_json_put(to, key, json_string(value));
+}
+
+/*
+ * Makes the temporary PVC the owner, so that the pod is garbage-collected even if Decant is
+ * down. It is a controller reference because an evicted worker is replaced, and kubectl drain
+ * needs --force for unmanaged pods (kubectl v0.36, pkg/drain).
+ */
+static json_t *make_owners(const json_t *hidden)
+{
+    return json_pack("[{ss ss ss ss sb}]", "apiVersion", "v1", "kind", "PersistentVolumeClaim",
+                     "name", dc_json_text_or_empty(hidden, "metadata.name"), "uid",
+                     dc_json_text_or_empty(hidden, "metadata.uid"), "controller", 1);
+}
+
+/*
+ * Makes all of the pod's temporary PVCs its owners, so that it is deleted with the last of
+ * them.
+ */
+static json_t *make_all_owners(const struct dc_worker_spec *spec)
+{
+    dc_autojson json_t *owners = make_owners(spec->hidden);
+    const json_t *hidden;
+    size_t i;
+
+    json_array_foreach (spec->others, i, hidden) {
+        dc_autojson json_t *more = make_owners(hidden);
+
+        /* Only one owner can be the controller. */
+        (void)json_object_del(json_array_get(more, 0), "controller");
+        if (!more || json_array_extend(owners, more) != 0)
+            return NULL;
+    }
+    return dc_steal(owners);
+}
+
+/* Annotates a shared worker with the space-separated UIDs of the PVCs that it populates. */
+static bool add_members(json_t *notes, const struct dc_worker_spec *spec)
+{
+    char all[DC_SHARED_WORKER_MAX * DC_UID_SIZE];
+    const json_t *hidden;
+    size_t i, used;
+
+    if (!spec->others)
+        return true;
+    used = (size_t)snprintf(all, sizeof all, "%s", claim_uid(spec));
+    json_array_foreach (spec->others, i, hidden) {
+        const char *uid = dc_json_label(hidden, DC_LABEL_CLAIM_UID);
+
+        if (used < sizeof all)
+            used += (size_t)snprintf(all + used, sizeof all - used, " %s", uid ? uid : "");
+    }
+    return used < sizeof all && dc_json_put(notes, DC_NOTE_FOR, json_string(all));
+}
+
+static bool add_labels(json_t *labels, const struct dc_worker_spec *spec)
+{
+    return labels &&
+           set_default(labels, "app.kubernetes.io/name", json_string(DC_WORKER_TEMPLATE)) &&
+           dc_json_put(labels, DC_LABEL_MANAGED_BY, json_string(DC_CONTROLLER)) &&
+           copy_label(labels, spec->hidden, DC_LABEL_CLAIM_NS) &&
+           copy_label(labels, spec->hidden, DC_LABEL_CLAIM_NAME) &&
+           copy_label(labels, spec->hidden, DC_LABEL_CLAIM_UID) &&
+           copy_label(labels, spec->hidden, DC_LABEL_EXPORT_UID) &&
+           dc_json_put(labels, DC_LABEL_NO_BACKUP, json_string("true")) &&
+           dc_json_put(labels, DC_LABEL_HIDDEN_CLAIM_UID,
+                       json_string(dc_json_text_or_empty(spec->hidden, "metadata.uid"))) &&
+           dc_json_put(labels, DC_LABEL_GENERATION, json_sprintf("%" PRId64, spec->generation));
+}
+
+static json_t *make_metadata(const struct dc_worker_spec *spec)
+{
+    const json_t *from = dc_json_at(spec->template, "template.metadata");
+    const char *claim = dc_json_annotation(spec->hidden, DC_NOTE_CLAIM);
+    dc_autojson json_t *meta = json_object();
+    char hash[DC_WORKER_HASH_SIZE], export_pod[DC_EXPORT_POD_NAME_SIZE];
+    const char *name = spec->exports && !spec->for_people
+                           ? dc_export_pod_name(claim_uid(spec), export_pod)
+                           : hidden_name(spec);
+
+    dc_worker_hash(spec->template, hash);
+    for (size_t i = 0; i < 2; i++) {
+        const char *key = i ? "annotations" : "labels";
+        const json_t *theirs = json_object_get(from, key);
+
+        if (!dc_json_put(meta, key, theirs ? json_deep_copy(theirs) : json_object()))
+            return NULL;
+    }
+    json_t *notes = json_object_get(meta, "annotations");
+    if (!dc_json_put(meta, "name", json_string(name)) ||
+        !dc_json_put(meta, "namespace",
+                     json_string(dc_json_text_or_empty(spec->hidden, "metadata.namespace"))) ||
+        !dc_json_put(meta, "ownerReferences", make_all_owners(spec)) ||
+        !add_labels(json_object_get(meta, "labels"), spec) ||
+        !dc_json_put(notes, DC_NOTE_CLAIM, json_string(claim ? claim : "")) ||
+        !dc_json_put(notes, DC_NOTE_TEMPLATE, json_string(hash)) || !add_members(notes, spec))
+        return NULL;
+    return dc_steal(meta);
+}
+
+static bool add_host(json_t *pod, const struct dc_worker_spec *spec)
+{
+    char host[DC_UPLOAD_HOST_SIZE];
+
+    return !upload_host(spec->hidden, host) ||
+           (dc_json_put(pod, "hostname", json_string(host)) &&
+            dc_json_put(pod, "subdomain", json_string(DC_WORKER_SERVICE)));
+}
+
+static bool add_spec(json_t *pod, json_t *container, const struct dc_worker_spec *spec)
+{
+    bool root = is_root(spec, pod);
+
+    /* With OnFailure, the kubelet restarts a killed container in the same pod. */
+    return dc_json_put(pod, "restartPolicy", json_string("OnFailure")) &&
+           dc_json_put(pod, "automountServiceAccountToken", json_false()) &&
+           set_default(pod, "enableServiceLinks", json_false()) && secure_pod(pod, root) &&
+           (!spec->exports || !has_writable_source(spec) || drop_fs_group(pod)) &&
+           secure_container(container, spec, root) && add_args(container, spec) &&
+           add_host(pod, spec) && add_volumes(pod, container, spec) &&
+           (!spec->image[0] || dc_worker_add_image(pod, container, spec)) &&
+           add_tls(pod, container, spec);
+}
+
+int dc_worker_make(const struct dc_worker_spec *spec, json_t **ret, struct dc_err *err)
+{
+    dc_autojson json_t *pod = json_deep_copy(dc_json_at(spec->template, "template.spec"));
+    json_t *container = dc_find_worker_container(pod);
+
+    if (!container)
+        return dc_fail(
+            err, DC_BAD_INPUT, 0,
+            "PodTemplate " DC_WORKER_TEMPLATE
+            " has no container; apply deploy/worker, or upgrade the chart, to restore it");
+    dc_autojson json_t *meta = make_metadata(spec);
+    bool ok = meta && dc_opt_out_of_meshes(meta) && add_spec(pod, container, spec);
+    json_t *made = ok ? json_pack("{ss ss sO sO}", "apiVersion", "v1", "kind", "Pod",
+                                  "metadata", meta, "spec", pod)
+                      : NULL;
+    if (!made)
+        return dc_fail(err, DC_NO_MEMORY, 0, "worker pod");
+    *ret = made;
+    return 0;
+}
+
+int dc_worker_secret(const struct dc_worker_spec *spec, const struct dc_rotation *ca,
+                     uint64_t life_s, int64_t now_s, json_t **ret, struct dc_err *err)
+{
+    const json_t *hidden = spec->hidden;
+    const char *uid = dc_json_text_or_empty(hidden, "metadata.uid");
+    dc_autofree char *bundle = dc_rotation_bundle(ca);
+    DC_AUTO(dc_key_pair_done) struct dc_key_pair pair = {0};
+    char name[DC_WORKER_NAME_SIZE], secret[DC_WORKER_SECRET_SIZE], host[DC_UPLOAD_HOST_SIZE];
+    char names[DC_WORKER_NAME_SIZE + DC_UPLOAD_HOST_SIZE + 16];
+    bool upload = upload_host(hidden, host);
+    const struct dc_leaf_spec leaf = {dc_worker_name(uid, name), true, life_s,
+                                      upload ? names : NULL};
+
+    if (upload)
+        (void)snprintf(names, sizeof names, "DNS:%s,DNS:%s", name, host);
+    if (!ca->ca.now.crt || !ca->ca.now.key ||
+        dc_ca_issue(&ca->ca.now, &leaf, now_s, &pair, err) != 0) {
+        dc_err_clear(err);
+        return dc_fail(err, DC_BAD_INPUT, 0,
+                       "cannot issue a certificate for a worker pod: Secret " DC_CA_SECRET
+                       " has no valid CA certificate and key in tls.crt and tls.key");
+    }
+    dc_autojson json_t *owner = make_all_owners(spec);
+    /* The Secret is immutable, so that the kubelet does not have to watch it (KEP-1412). */
+    json_t *made = json_pack(
+        "{ss ss ss sb s{ss ss s{ss ss} sO} s{ss ss ss}}", "apiVersion", "v1", "kind", "Secret",
+        "type", "kubernetes.io/tls", "immutable", 1, "metadata", "name",
+        dc_worker_secret_name(uid, spec->generation, secret), "namespace",
+        dc_json_text_or_empty(hidden, "metadata.namespace"), "labels", DC_LABEL_MANAGED_BY,
+        DC_CONTROLLER, DC_LABEL_NO_BACKUP, "true", "ownerReferences", owner, "stringData",
+        "ca.crt", bundle ? bundle : "", "tls.crt", pair.crt, "tls.key", pair.key);
+    if (!bundle || !made) {
+        json_decref(made);
+        return dc_fail(err, DC_NO_MEMORY, 0, "certificate of a worker pod");
+    }
+    *ret = made;
+    return 0;
+}
+
+int dc_hidden_claim_source(const json_t *hidden, json_t **ret, struct dc_err *err)
+{
+    const char *text = dc_json_annotation(hidden, DC_NOTE_SOURCE);
+
+    if (!text)
+        return dc_fail(err, DC_CORRUPT, 0, "temporary PVC %s has no annotation " DC_NOTE_SOURCE,
+                       dc_json_text_or_empty(hidden, "metadata.name"));
+    if (dc_json_parse(text, strlen(text), ret, err) != 0)
+        return dc_wrap(err, "annotation " DC_NOTE_SOURCE " of temporary PVC %s",
+                       dc_json_text_or_empty(hidden, "metadata.name"));
+    return 0;
+}

@@ -1,0 +1,419 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/archive/test_archive_entry_metadata.c - owners, permissions, attributes and times of what was unpacked. */
+#include <errno.h>
+#include <fcntl.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/xattr.h>
+
+#include <cmocka.h>
+
+#include "archive_fixture.h"
+#include "base/num.h"
+#include "decant/cleanup.h"
+#include "lib/skip.h"
+
+/* What the disk answers to attributes instead of taking them; 0: it takes them. */
+static int no_xattr;
+static bool disk_full;
+
+int __real_fsetxattr(int fd, const char *name, const void *value, size_t size, int flags);
+int __wrap_fsetxattr(int fd, const char *name, const void *value, size_t size, int flags);
+int __wrap_syncfs(int fd);
+int __wrap_fstatvfs(int fd, struct statvfs *ret);
+
+int __wrap_fsetxattr(int fd, const char *name, const void *value, size_t size, int flags)
+{
+    if (no_xattr == 0)
+        return __real_fsetxattr(fd, name, value, size, flags);
+    errno = no_xattr;
+    return -1;
+}
+
+int __wrap_fstatvfs(int fd, struct statvfs *ret)
+{
+    (void)fd;
+    *ret = (struct statvfs){.f_bavail = disk_full ? 0 : 1};
+    return 0;
+}
+
+int __wrap_syncfs(int fd)
+{
+    (void)fd;
+    return 0;
+}
+
+static struct stat look(const struct archive_run *r, const char *name)
+{
+    char path[256];
+    struct stat st;
+
+    (void)snprintf(path, sizeof path, "%s/%s", r->dir, name);
+    assert_int_equal(lstat(path, &st), 0);
+    return st;
+}
+
+/* So that it can be removed. */
+static void open_up(const struct archive_run *r, const char *name)
+{
+    char path[256];
+
+    (void)snprintf(path, sizeof path, "%s/%s", r->dir, name);
+    assert_int_equal(chmod(path, 0700), 0);
+}
+
+/* Of dir/name; -1: there is none. */
+static ssize_t attribute(const struct archive_run *r, const char *name, const char *key,
+                         char ret[256])
+{
+    char path[256];
+
+    (void)snprintf(path, sizeof path, "%s/%s", r->dir, name);
+    return lgetxattr(path, key, ret, 256);
+}
+
+static bool root(void)
+{
+    return geteuid() == 0;
+}
+
+static void modes(void **state)
+{
+    static const struct {
+        const char *name;
+        char type;
+        unsigned mode, with_owners, without;
+    } rows[] = {
+        {"plain", '0', 0644, 0644, 0644},    {"none", '0', 010000, 0, 0},
+        {"setuid", '0', 04755, 04755, 0755}, {"setgid", '0', 02755, 02755, 0755},
+        {"all", '0', 07777, 07777, 01777},   {"dir", '5', 0750, 0750, 0750},
+        {"drop", '5', 01777, 01777, 01777},  {"shut", '5', 0500, 0500, 0500},
+        {"handed", '5', 02775, 02775, 0775},
+    };
+    mode_t before = umask(0077); /* must not count */
+    (void)state;
+
+    for (unsigned owners = 0; owners < (root() ? 2 : 1); owners++) {
+        struct archive_run r;
+        struct t_tar t = {0};
+
+        archive_run_init(&r);
+        r.options.owners = owners;
+        for (size_t i = 0; i < DC_LEN(rows); i++)
+            t_tar_add(&t, &(struct t_tar_entry){.name = rows[i].name,
+                                                .type = rows[i].type,
+                                                .mode = rows[i].mode,
+                                                .uid = 1234,
+                                                .gid = 5678,
+                                                .mtime = 1000 + i});
+        t_tar_end(&t);
+        archive_run(&r, t.data, t.len);
+        archive_went_well(&r);
+        for (size_t i = 0; i < DC_LEN(rows); i++) {
+            struct stat st = look(&r, rows[i].name);
+
+            assert_int_equal(st.st_mode & 07777,
+                             owners ? rows[i].with_owners : rows[i].without);
+            assert_int_equal(st.st_uid, owners ? 1234 : geteuid());
+            assert_int_equal(st.st_gid, owners ? 5678 : getegid());
+            assert_int_equal(st.st_mtime, 1000 + i);
+        }
+        free(t.data);
+        archive_run_done(&r);
+    }
+    (void)umask(before);
+}
+
+/* Shut directories are filled first; their time is that of the archive, and the last word's. */
+static void directories(void **state)
+{
+    struct archive_run r;
+    struct t_tar t = {0};
+    (void)state;
+
+    archive_run_init(&r);
+    t_tar_add(&t, &(struct t_tar_entry){.name = "./", .type = '5', .mode = 0711, .mtime = 5});
+    t_tar_add(&t, &(struct t_tar_entry){.name = "d", .type = '5', .mode = 0777, .mtime = 6});
+    t_tar_add(&t, &(struct t_tar_entry){.name = "d/e", .type = '5', .mode = 0500, .mtime = 7});
+    t_tar_add(&t, &(struct t_tar_entry){.name = "d/e/x", .text = "x", .mtime = 8});
+    t_tar_add(&t, &(struct t_tar_entry){.name = "d/f/x", .text = "x"});
+    t_tar_add(&t, &(struct t_tar_entry){.name = "d/", .type = '5', .mode = 0500, .mtime = 9});
+    t_tar_add(&t, &(struct t_tar_entry){.name = "d/e/y", .text = "y"});
+    t_tar_add(&t, &(struct t_tar_entry){.name = "l", .type = '2', .link = "d", .mtime = 11});
+    t_tar_end(&t);
+    archive_run(&r, t.data, t.len);
+    archive_went_well(&r);
+    struct stat top = look(&r, "."), d = look(&r, "d"), e = look(&r, "d/e");
+    assert_int_equal(top.st_mode & 07777, 0711);
+    assert_int_equal(top.st_mtime, 5);
+    assert_int_equal(d.st_mode & 07777, 0500);
+    assert_int_equal(d.st_mtime, 9);
+    assert_int_equal(e.st_mode & 07777, 0500);
+    assert_int_equal(e.st_mtime, 7);
+    assert_int_equal(look(&r, "d/e/x").st_mtime, 8);
+    assert_int_equal(look(&r, "l").st_mtime, 11);
+    archive_holds(r.dir, "d/e/y", "y");
+    open_up(&r, "d");
+    open_up(&r, "d/e");
+    free(t.data);
+    archive_run_done(&r);
+}
+
+/* A volume whose root hands its group down still does, when owners are not asked for. */
+static void handed_down(void **state)
+{
+    struct archive_run r;
+    struct t_tar t = {0};
+    (void)state;
+
+    archive_run_init(&r);
+    r.options.owners = false;
+    assert_int_equal(chmod(r.dir, 02770), 0);
+    t_tar_add(&t, &(struct t_tar_entry){.name = "./", .type = '5', .mode = 0755});
+    t_tar_end(&t);
+    archive_run(&r, t.data, t.len);
+    archive_went_well(&r);
+    assert_int_equal(look(&r, ".").st_mode & 07777, 02755);
+    free(t.data);
+    archive_run_done(&r);
+}
+
+static void times(void **state)
+{
+    struct archive_run r;
+    struct t_tar t = {0};
+    (void)state;
+
+    archive_run_init(&r);
+    t_tar_pax(&t, "mtime", "1700000000.123456789", 20);
+    t_tar_add(&t, &(struct t_tar_entry){.name = "exact", .text = ""});
+    t_tar_pax(&t, "mtime", "-10.5", 5);
+    t_tar_add(&t, &(struct t_tar_entry){.name = "early", .text = ""});
+    t_tar_pax(&t, "mtime", "9223372036854775807.9999999999", 30);
+    t_tar_add(&t, &(struct t_tar_entry){.name = "never", .text = ""});
+    t_tar_end(&t);
+    archive_run(&r, t.data, t.len);
+    archive_went_well(&r);
+    assert_int_equal(look(&r, "exact").st_mtim.tv_sec, 1700000000);
+    assert_int_equal(look(&r, "exact").st_mtim.tv_nsec, 123456789);
+    assert_true(look(&r, "early").st_mtim.tv_sec < 0);
+    free(t.data);
+    archive_run_done(&r);
+}
+
+static void owners_refused(void **state)
+{
+    static const char *const ids[] = {"4294967295", "4294967296", "-1"};
+    (void)state;
+
+    for (size_t i = 0; i < DC_LEN(ids); i++) {
+        struct archive_run r;
+        struct t_tar t = {0};
+
+        archive_run_init(&r);
+        t_tar_pax(&t, "uid", ids[i], strlen(ids[i]));
+        t_tar_add(&t, &(struct t_tar_entry){.name = "x", .text = ""});
+        t_tar_end(&t);
+        r.options.owners = true;
+        archive_run(&r, t.data, t.len);
+        assert_int_equal(r.err.kind, DC_BAD_INPUT);
+        assert_non_null(strstr(r.err.msg, "not a valid user"));
+        r.options.owners = false;
+        archive_run(&r, t.data, t.len);
+        archive_went_well(&r);
+        free(t.data);
+        archive_run_done(&r);
+    }
+}
+
+/* --- Attributes --- */
+
+static void xattrs(void **state)
+{
+    static const char cap[20] = {1, 0, 0, 2, 0, 4}; /* version 2, cap_net_bind_service */
+    char got[256];
+    (void)state;
+
+    for (unsigned owners = 0; owners < (root() ? 2 : 1); owners++) {
+        struct archive_run r;
+        struct t_tar t = {0};
+
+        archive_run_init(&r);
+        r.options.owners = owners;
+        t_tar_pax(&t, "SCHILY.xattr.user.colour", "blue\0green", 10);
+        t_tar_add(&t, &(struct t_tar_entry){.name = "f", .text = "x", .mode = 0444, .uid = 3});
+        t_tar_pax(&t, "SCHILY.xattr.security.capability", cap, sizeof cap);
+        t_tar_add(&t, &(struct t_tar_entry){.name = "c", .text = "x", .mode = 0755, .uid = 3});
+        t_tar_pax(&t, "SCHILY.xattr.trusted.overlay.opaque", "y", 1);
+        t_tar_add(&t, &(struct t_tar_entry){.name = "t", .text = "x"});
+        t_tar_pax(&t, "SCHILY.xattr.user.of-dir", "d", 1);
+        t_tar_add(&t, &(struct t_tar_entry){.name = "d", .type = '5', .mode = 0500});
+        t_tar_pax(&t, "SCHILY.xattr.user.of-link", "l", 1);
+        t_tar_add(&t, &(struct t_tar_entry){.name = "l", .type = '2', .link = "f"});
+        t_tar_end(&t);
+        archive_run(&r, t.data, t.len);
+        archive_went_well(&r);
+        assert_int_equal(attribute(&r, "f", "user.colour", got), 10);
+        assert_memory_equal(got, "blue\0green", 10);
+        assert_int_equal(attribute(&r, "d", "user.of-dir", got), 1);
+        assert_int_equal(attribute(&r, "c", "security.capability", got),
+                         owners ? (ssize_t)sizeof cap : -1);
+        assert_int_equal(attribute(&r, "t", "trusted.overlay.opaque", got), -1);
+
+        r.options.xattrs = false;
+        archive_run(&r, t.data, t.len);
+        archive_went_well(&r);
+        assert_int_equal(attribute(&r, "f", "user.colour", got), -1);
+        free(t.data);
+        archive_run_done(&r);
+    }
+}
+
+/* What the file system does not take is left out and told of; a full disk is a full disk. */
+static void xattrs_refused(void **state)
+{
+    static const struct {
+        int sys;
+        bool full;
+        enum dc_err_kind want;
+    } rows[] = {
+        {EOPNOTSUPP, false, DC_OK}, {E2BIG, false, DC_OK},       {ERANGE, false, DC_OK},
+        {ENOSPC, false, DC_OK},     {EDQUOT, false, DC_OK},      {ENOSPC, true, DC_NO_SPACE},
+        {EIO, false, DC_DEVICE},    {EDQUOT, true, DC_NO_SPACE},
+    };
+    struct archive_run r;
+    struct t_tar t = {0};
+    (void)state;
+
+    archive_run_init(&r);
+    t_tar_pax(&t, "SCHILY.xattr.user.colour", "blue", 4);
+    t_tar_add(&t, &(struct t_tar_entry){.name = "f", .text = "x"});
+    t_tar_pax(&t, "SCHILY.xattr.user.size", "9", 1);
+    t_tar_add(&t, &(struct t_tar_entry){.name = "d", .type = '5', .mode = 0700});
+    t_tar_end(&t);
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        no_xattr = rows[i].sys;
+        disk_full = rows[i].full;
+        archive_run(&r, t.data, t.len);
+        assert_int_equal(r.err.kind, rows[i].want);
+        if (rows[i].want == DC_OK) {
+            archive_holds(r.dir, "f", "x");
+            assert_int_equal(r.counts.attributes_left, 2);
+            assert_string_equal(r.counts.first_left, "user.colour of f");
+        } else {
+            assert_non_null(strstr(r.err.msg, "entry f: set its attribute user.colour"));
+        }
+    }
+    no_xattr = 0;
+    disk_full = false;
+    free(t.data);
+    archive_run_done(&r);
+}
+
+/* --- Access lists --- */
+
+#define OBJ "\xff\xff\xff\xff"
+
+static void access_lists(void **state)
+{
+    static const char access[] =
+        "user::rw-,user:70000:r--,user:7:rwx,group::r--,mask::rwx,other::---";
+    static const char defaults[] = "user::rwx,group::r-x,group:9:rwx,mask::rwx,other::---";
+    static const char want[] = "\2\0\0\0"
+                               "\1\0\6\0" OBJ "\2\0\7\0\7\0\0\0"
+                               "\2\0\4\0\x70\x11\1\0"
+                               "\4\0\4\0" OBJ "\x10\0\7\0" OBJ "\x20\0\0\0" OBJ;
+    struct archive_run r;
+    struct t_tar t = {0};
+    char got[256];
+    (void)state;
+
+    if (!root())
+        skip_without("root");
+    archive_run_init(&r);
+    t_tar_pax(&t, "SCHILY.acl.access", access, sizeof access - 1);
+    t_tar_add(&t, &(struct t_tar_entry){.name = "f", .text = "x", .mode = 0670});
+    t_tar_pax(&t, "SCHILY.acl.default", defaults, sizeof defaults - 1);
+    t_tar_add(&t, &(struct t_tar_entry){.name = "d", .type = '5', .mode = 0755});
+    t_tar_add(&t, &(struct t_tar_entry){.name = "d/x", .text = "x", .mode = 0640});
+    t_tar_end(&t);
+    archive_run(&r, t.data, t.len);
+    archive_went_well(&r);
+    assert_int_equal(attribute(&r, "f", "system.posix_acl_access", got), sizeof want - 1);
+    assert_memory_equal(got, want, sizeof want - 1);
+    assert_int_equal(look(&r, "f").st_mode & 07777, 0670);
+    assert_int_equal(attribute(&r, "d", "system.posix_acl_default", got), 4 + 5 * 8);
+    /* What was unpacked into it has not inherited anything. */
+    assert_int_equal(attribute(&r, "d/x", "system.posix_acl_access", got), -1);
+    assert_int_equal(look(&r, "d/x").st_mode & 07777, 0640);
+    free(t.data);
+    archive_run_done(&r);
+}
+
+static void access_by_name(void **state)
+{
+    static const char access[] =
+        "user::rw-,user:somebody-unknown:rwx,group::r--,mask::rwx,other::---";
+    struct archive_run r;
+    struct t_tar t = {0};
+    (void)state;
+
+    archive_run_init(&r);
+    r.options.owners = true;
+    t_tar_pax(&t, "SCHILY.acl.access", access, sizeof access - 1);
+    t_tar_add(&t, &(struct t_tar_entry){
+                      .name = "f", .text = "x", .uid = geteuid(), .gid = getegid()});
+    t_tar_end(&t);
+    archive_run(&r, t.data, t.len);
+    assert_int_equal(r.err.kind, DC_UNSUPPORTED);
+    assert_non_null(strstr(r.err.msg, "names somebody-unknown without a number"));
+    r.options.xattrs = false;
+    archive_run(&r, t.data, t.len);
+    archive_went_well(&r);
+    free(t.data);
+    archive_run_done(&r);
+}
+
+/* What is not understood is not unpacked as something else. */
+static void not_understood(void **state)
+{
+    static const struct {
+        const char *key, *value;
+    } rows[] = {{"GNU.sparse.map", "1,b"}, {"GNU.sparse.major", "7"}};
+    (void)state;
+
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct archive_run r;
+        struct t_tar t = {0};
+
+        archive_run_init(&r);
+        t_tar_pax(&t, rows[i].key, rows[i].value, strlen(rows[i].value));
+        t_tar_add(&t, &(struct t_tar_entry){.name = "f", .text = "x"});
+        t_tar_end(&t);
+        archive_run(&r, t.data, t.len);
+        assert_int_equal(r.err.kind, DC_UNSUPPORTED);
+        assert_non_null(strstr(r.err.msg, "entry f: its header is not understood"));
+        assert_false(archive_there(r.dir, "f"));
+        free(t.data);
+        archive_run_done(&r);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(modes),          cmocka_unit_test(directories),
+        cmocka_unit_test(handed_down),    cmocka_unit_test(times),
+        cmocka_unit_test(owners_refused), cmocka_unit_test(xattrs),
+        cmocka_unit_test(xattrs_refused), cmocka_unit_test(access_lists),
+        cmocka_unit_test(access_by_name), cmocka_unit_test(not_understood),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/bucket/test_bucket_error_response.c - what object stores say, and what we make of it. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "bucket/error_response.h"
+
+#define XML(inside) "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<Error>" inside "</Error>"
+
+static void explained(void **state)
+{
+    static const struct {
+        const char *body;
+        bool login;
+        enum dc_err_kind kind;
+        const char *text;
+    } rows[] = {
+        {XML("<Code>NoSuchKey</Code><Message>The &lt;key&gt;\ndoes not exist.</Message>"), true,
+         DC_NOT_FOUND,
+         "b/k: the bucket has no such object; check the url (NoSuchKey: The <key> does not "
+         "exist.)"},
+        {XML("<Code>Odd</Code><Message>&#39;a&#39; &#34;b&#34;</Message>"), true, DC_BAD_INPUT,
+         "Odd: 'a' \"b\""},
+        {XML("<Code>NoSuchBucket</Code>"), true, DC_NOT_FOUND, "no such bucket"},
+        {XML("<Code>AccessDenied</Code>"), true, DC_DENIED, "allow s3:GetObject"},
+        {XML("<Code>AccessDenied</Code>"), false, DC_DENIED, "it is not public"},
+        {XML("<Code>SignatureDoesNotMatch</Code><StringToSign>x</StringToSign>"), true,
+         DC_DENIED, "secret key does not match"},
+        {XML("<Code>InvalidAccessKeyId</Code>"), true, DC_DENIED,
+         "does not know the access key ID"},
+        {XML("<Code>ExpiredToken</Code>"), true, DC_UNAVAILABLE, "has expired"},
+        {XML("<Code>RequestTimeTooSkewed</Code><ServerTime>2026-01-02T03:04:05Z</ServerTime>"),
+         true, DC_DENIED, "it is 2026-01-02T03:04:05Z there"},
+        {XML("<Code>SlowDown</Code>"), true, DC_REMOTE, "fewer requests"},
+        {XML("<Code>InvalidObjectState</Code>"), true, DC_UNSUPPORTED, "in an archive"},
+        {XML("<Code>PreconditionFailed</Code>"), true, DC_CHANGED, "has changed"},
+        {XML("<Code>Odd</Code><Message>Something.</Message>"), true, DC_BAD_INPUT,
+         "the server refuses: Odd: Something."},
+        {XML("<Code>InvalidRange</Code>"), true, DC_BAD_INPUT, "by status"},
+        {"<html><title>Busy</title></html>", true, DC_BAD_INPUT, "by status"},
+        {"", true, DC_BAD_INPUT, "by status"},
+        {"<Code>", true, DC_BAD_INPUT, "by status"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_err err = {0};
+        struct dc_refusal r;
+
+        (void)dc_fail(&err, DC_BAD_INPUT, 0, "by status");
+        dc_refusal_parse(rows[i].body, &r);
+        dc_refusal_explain(&r, "b/k", rows[i].login, &err);
+        assert_int_equal(err.kind, rows[i].kind);
+        if (!strstr(err.msg, rows[i].text))
+            fail_msg("%s: %s", rows[i].body, err.msg);
+        assert_null(strstr(err.msg, "StringToSign"));
+    }
+}
+
+static void long_texts_are_cut(void **state)
+{
+    char body[1000] = "<Error><Code>C</Code><Message>";
+    struct dc_refusal r;
+
+    (void)state;
+    memset(body + strlen(body), 'x', 900);
+    dc_refusal_parse(body, &r);
+    assert_int_equal(strlen(r.message), sizeof r.message - 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(explained),
+                                       cmocka_unit_test(long_texts_are_cut)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_ancestry.c - which backups continue the data of which earlier ones. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "base/time/retention.h"
+#include "catalogue/ancestry.h"
+
+#define DAY(n)      "db-1970010" #n "-000000"
+#define BACKUPS_MAX 8
+
+/*
+ * Builds a catalogue with one backup a day, from DAY(2) on. Each is described by its lineage
+ * and by these further words, which the parser of lineages ignores:
+ *
+ *   unowned, foreign  no owner, or another one      ours    counts as the caller's
+ *   unfinished        has no manifests              logs    has only another volume
+ *   web               is from another schedule      ahead   its clock was ahead
+ */
+static struct dc_catalogue make_catalogue(const char *const *backups)
+{
+    static const char *const names[BACKUPS_MAX] = {DAY(2), DAY(3), DAY(4), DAY(5),
+                                                   DAY(6), DAY(7), DAY(8), DAY(9)};
+    struct dc_catalogue c = {.backups = calloc(BACKUPS_MAX, sizeof *c.backups)};
+
+    for (const char *text; (text = backups[c.n]); c.n++) {
+        struct dc_backup *b = &c.backups[c.n];
+
+        b->name = strstr(text, "web") ? "web-19700101-120000" : names[c.n];
+        b->time_s = dc_retention_time_of(strstr(text, "ahead") ? DAY(9) : b->name);
+        b->has_manifests = !strstr(text, "unfinished");
+        b->is_ours = strstr(text, "ours");
+        b->volumes = json_pack("[s]", strstr(text, "logs") ? "logs" : "data");
+        b->lineages = json_pack("{ss}", "data", text);
+        if (!strstr(text, "unowned"))
+            b->owner.owner[0] = strstr(text, "foreign") ? 'b' : 'a';
+    }
+    return c;
+}
+
+static void being_later_does_not_continue_a_backup(void **state)
+{
+    static const struct {
+        const char *earlier, *later;
+        bool continues;
+    } rows[] = {
+        {"line=a", "line=a foreign", true},
+        {"line=a", "line=a logs", false},
+        {"line=a", "line=b", false},
+        {"line=a", "line=b after=a@86400", true},
+        {"line=a", "line=b after=c@1,a@86400", true},
+        {"line=a", "line=b after=a@86399", false},
+        {"line=a", "line=b after=ab@86400", false},
+        /* Backups of earlier releases have no lineage. */
+        {"", "", true},
+        {"", "line=b", true},
+        {"line=a", "", true},
+        {"", "line=b start=empty", false},
+        {"unowned", "start=empty", false},
+        {"", "foreign", false},
+        {"unowned", "foreign", true},
+        {"ours", "foreign ours", true},
+        {"ours", "foreign", false},
+        {"", "foreign ours", false},
+        {"", "foreign from=" DAY(2), true},
+        {"ahead", "from=" DAY(2), true},
+        {"ahead", "from=" DAY(9), true},
+        {"ahead", "from=" DAY(8), false},
+        {"web", "from=" DAY(9), false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        DC_AUTO(dc_catalogue_done)
+        struct dc_catalogue c =
+            make_catalogue((const char *const[]){rows[i].earlier, rows[i].later, NULL});
+
+        if (dc_descent_continues(&c, &c.backups[1], &c.backups[0], "data") != rows[i].continues)
+            fail_msg("'%s', then '%s'", rows[i].earlier, rows[i].later);
+    }
+    assert_false(dc_backup_is_up_to(&(struct dc_catalogue){0},
+                                    &(struct dc_backup){.name = "undated"}, ""));
+}
+
+#define CREATED(n) " (created before 1970-01-0" #n "T00:00:00Z)"
+
+static void unrelated_lines_are_offered_as_candidates(void **state)
+{
+    static const struct {
+        const char *backups[4], *candidates;
+    } rows[] = {
+        {{""}, DAY(2) " (origin not recorded)"},
+        {{"line=a", "line=a"}, DAY(3) CREATED(2)},
+        {{"line=a", "line=b", "line=b"}, DAY(4) CREATED(3) ", " DAY(2) CREATED(2)},
+        {{"line=a", "line=b start=empty"},
+         DAY(3) " (began empty before 1970-01-03T00:00:00Z), " DAY(2) CREATED(2)},
+        {{"start=empty line=a", "start=empty"},
+         DAY(3) " (origin not recorded), " DAY(2) " (began empty before 1970-01-02T00:00:00Z)"},
+        {{"line=a", "line=b", "line=c from=" DAY(2) " latest=" DAY(3)},
+         DAY(4) " (continues " DAY(2) ")"},
+        {{"line=a", "line=b", "line=c latest=" DAY(2)},
+         DAY(4) CREATED(4) ", " DAY(3) CREATED(3)},
+        {{"line=a", "line=a unfinished"}, DAY(2) CREATED(2)},
+        {{"line=a unfinished", "line=a"}, DAY(3) CREATED(3)},
+        {{"line=a logs", "line=b"}, DAY(3) CREATED(3)},
+        {{"line=a web", "line=b"}, DAY(3) CREATED(3)},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].backups);
+        char text[DC_CANDIDATES_SIZE] = "stale";
+        const bool is_split = dc_descent_is_split(&c, &c.backups[c.n - 1], "data", text);
+
+        assert_string_equal(text, rows[i].candidates);
+        assert_int_equal(is_split, strchr(text, ',') != NULL);
+    }
+}
+
+static void later_backups_are_not_candidates(void **state)
+{
+    DC_AUTO(dc_catalogue_done)
+    struct dc_catalogue c = make_catalogue((const char *const[]){"line=a", "line=b", NULL});
+    char text[DC_CANDIDATES_SIZE];
+
+    (void)state;
+    assert_false(dc_descent_is_split(&c, c.backups, "data", text));
+}
+
+static void a_long_list_of_candidates_is_truncated(void **state)
+{
+    const int fits = DC_CANDIDATES_SIZE - sizeof(DAY(3) " (continues ), " DAY(2) CREATED(2));
+
+    (void)state;
+    for (int len = fits; len <= fits + 1; len++) {
+        char lineage[DC_LINEAGE_SIZE], text[DC_CANDIDATES_SIZE];
+
+        (void)snprintf(lineage, sizeof lineage, "line=b from=%0*d", len, 0);
+        DC_AUTO(dc_catalogue_done)
+        struct dc_catalogue c = make_catalogue((const char *const[]){"line=a", lineage, NULL});
+
+        assert_true(dc_descent_is_split(&c, &c.backups[1], "data", text));
+        assert_string_equal(text + DC_CANDIDATES_SIZE - 4, len == fits ? "0Z)" : "...");
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(being_later_does_not_continue_a_backup),
+        cmocka_unit_test(unrelated_lines_are_offered_as_candidates),
+        cmocka_unit_test(later_backups_are_not_candidates),
+        cmocka_unit_test(a_long_list_of_candidates_is_truncated),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,296 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_retention_decision.c - which backups of a catalogue stay, for their owner and for prune. */
+#include <ctype.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "catalogue/retention_decision.h"
+#include "lib/fault.h"
+
+enum { MOST = 16, DAY = 86400 };
+
+/*
+ * A letter for each backup, one a day; a small one builds on the one before it. Behind it:
+ *
+ *   !  an object is missing   ?  a drill has failed   ~  suspect    -  partial, without data
+ *   .  has only the logs      *  held                 #  no key     %  unreadable
+ *   ^  archived               _  unfinished           @  of another owner
+ *   :  not read               /  deleted              0  began empty
+ *   $  has an owner marker    &  has no record        |  shares no blocks
+ *   >  needs the backup Z     +  of another schedule
+ */
+static void add_trait(struct dc_backup *b, char trait)
+{
+    static const enum dc_backup_state states[128] = {
+        ['!'] = DC_BACKUP_DAMAGED,    ['-'] = DC_BACKUP_PARTIAL, ['#'] = DC_BACKUP_UNOPENED,
+        ['%'] = DC_BACKUP_UNREADABLE, ['/'] = DC_BACKUP_GONE,    ['_'] = DC_BACKUP_UNFINISHED};
+
+    if (states[(int)trait] || trait == ':')
+        b->state = states[(int)trait];
+    if (trait == '-' || trait == '.')
+        json_array_remove(b->volumes, 0);
+    if (trait == '-')
+        b->missing = json_pack("[s]", "data");
+    if (trait == '?')
+        b->verdict.damage[0] = trait;
+    if (trait == '0')
+        b->lineages = json_pack("{ss}", "data", "start=empty line=new");
+    if (trait == '$')
+        b->owner.owner[0] = trait;
+    if (trait == '&')
+        b->record.time_s = 0;
+    if (trait == '|')
+        json_array_clear(b->needs);
+    if (trait == '>')
+        b->needs = json_pack("[s]", "Z");
+    if (trait == '+')
+        b->name = "W-19700102-000000";
+    b->verdict.is_suspect |= trait == '~';
+    b->held |= trait == '*';
+    b->is_archived |= trait == '^';
+    b->has_manifests &= trait != '_';
+    b->is_ours &= trait != '@';
+}
+
+static struct dc_catalogue make_catalogue(const char *stored)
+{
+    struct dc_catalogue c = {.backups = calloc(MOST, sizeof *c.backups)};
+    static char names[MOST][2];
+
+    for (const char *at = stored; *at; at++) {
+        if (!isalpha(*at)) {
+            add_trait(&c.backups[c.n - 1], *at);
+            continue;
+        }
+        names[c.n][0] = *at;
+        c.backups[c.n] = (struct dc_backup){
+            .name = names[c.n],
+            .time_s = (int64_t)(c.n + 1) * DAY,
+            .record.time_s = 1,
+            .has_manifests = true,
+            .is_ours = true,
+            .is_incremental = islower(*at),
+            .key = "old",
+            .state = DC_BACKUP_COMPLETE,
+            .volumes = json_pack("[ss]", "data", "logs"),
+            .needs = islower(*at) && c.n > 0 ? json_pack("[s]", names[c.n - 1]) : NULL};
+        c.n++;
+    }
+    /* A loop that reads beyond the last backup finds one that changes its result. */
+    c.backups[c.n] = (struct dc_backup){.name = "end",
+                                        .volumes = c.backups->volumes,
+                                        .stored_s = INT32_MAX,
+                                        .has_manifests = true,
+                                        .is_ours = true,
+                                        .needs_unknown = true,
+                                        .state = DC_BACKUP_COMPLETE,
+                                        .kept = "end"};
+    return c;
+}
+
+static void check_row(const struct dc_keeping *k, const char *stored, const char *expected)
+{
+    DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(stored);
+    char kept[MOST + 1] = "";
+    struct dc_err err = {0};
+
+    assert_int_equal(dc_outdated_decide(k, &c, &err), 0);
+    dc_catalogue_foreach (&c, b)
+        kept[strlen(kept)] = b->kept ? b->name[0] : '\0';
+    if (strcmp(kept, expected) != 0)
+        fail_msg("of %s, %s stay; expected %s", stored, kept, expected);
+}
+
+static void owners_and_prune_agree(void **state)
+{
+    static const struct {
+        size_t last;
+        const char *stored, *kept;
+    } rows[] = {
+        {1, "", ""},           {1, "A", "A"},         {1, "Abcde", "Abcde"},
+        {0, "ABC", "ABC"},     {1, "AbC", "C"},       {2, "AbC", "AbC"},
+        {2, "AbCd", "Cd"},     {3, "AbCd", "AbCd"},   {2, "ACd", "Cd"},
+        {1, "bcD", "D"},       {1, "AB-", "AB"},      {1, "AB-C", "C"},
+        {1, "AB-C-", "AC"},    {1, "AbC.d.", "AbCd"}, {1, "AbC.d.E.", "AbE"},
+        {3, "AB!c!D", "ABcD"}, {1, "AB!c!D", "D"},    {1, "ABC?", "BC"},
+        {1, "AB~c?", "ABc"},   {1, "AB?C.", "ABC"},   {1, "Ab*cD", "AbD"},
+        {1, "Ab@C", "AbC"},    {1, "Ab@_C", "AbC"},   {1, "AB@", "AB"},
+        {1, "A#b#C", "AbC"},   {1, "AB#", "AB"},      {1, "Ab%CD", "AbD"},
+        {1, "A^B", "B"},       {1, "AB^", "AB"},      {2, "A^B^C", "BC"},
+        {1, "AB0", "AB"},      {1, "AB@C.", "ABC"},   {1, "ABC@", "BC"},
+        {1, "A:B", "AB"},      {2, "ABC-", "ABC"},    {1, "AB^C-", "ABC"},
+        {1, "AB^C~", "ABC"},   {2, "ABC@", "ABC"},    {2, "ABC~D", "BCD"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < 2 * DC_LEN(rows); i++)
+        check_row(&(struct dc_keeping){.rules.last = rows[i / 2].last, .is_owner = i % 2},
+                  rows[i / 2].stored, rows[i / 2].kept);
+}
+
+static void people_can_let_more_go(void **state)
+{
+    static const char *const data[] = {"data"}, *const key[] = {"old"},
+                             *const name[] = {"A", ""};
+
+    (void)state;
+    check_row(&(struct dc_keeping){.rules.last = 1, .volumes_to_forget = {data, 1}}, "AbC.d.",
+              "Cd");
+    check_row(&(struct dc_keeping){.rules.last = 1, .keys_to_forget = {key, 1}}, "A#b#C", "C");
+    check_row(&(struct dc_keeping){.rules.last = 1, .keys_to_forget = {key, 1}}, "AB#", "AB");
+    check_row(&(struct dc_keeping){.rules.last = 1, .keys_to_forget = {name, 2}}, "A#B#C",
+              "BC");
+    assert_false(dc_names_have((struct dc_names){name, 2}, ""));
+}
+
+static void only_the_owner_knows_what_is_written_or_read(void **state)
+{
+    static const char *const read[] = {"b"};
+
+    (void)state;
+    check_row(&(struct dc_keeping){.rules.last = 1}, "Ab_C", "AbC");
+    check_row(&(struct dc_keeping){.rules.last = 1, .is_owner = true}, "Ab_C", "C");
+    check_row(&(struct dc_keeping){.rules.last = 1, .is_owner = true}, "A_b", "Ab");
+    check_row(&(struct dc_keeping){.is_owner = true}, "Ab_C", "AbC");
+    check_row(&(struct dc_keeping){.rules.last = 1, .in_use = {read, 1}}, "AbcD", "AbD");
+}
+
+static void an_unfinished_backup_is_pruned_after_a_silent_day(void **state)
+{
+    static const struct {
+        const char *stored;
+        int64_t written_s, next_s, now_s;
+        bool is_kept;
+    } rows[] = {
+        {"A_B", 1, 2, DAY + 2, false}, {"A_B", 1, 2, DAY + 1, true},
+        {"A_B", 0, 2, DAY + 2, true},  {"A_B", 1, 1, DAY + 2, true},
+        {"A_B_", 1, 2, DAY + 2, true}, {"A_B$", 1, 2, DAY + 2, true},
+        {"BA_", 1, 2, DAY + 2, true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].stored);
+        struct dc_err err = {0};
+
+        dc_catalogue_find(&c, "A")->stored_s = rows[i].written_s;
+        dc_catalogue_find(&c, "B")->stored_s = rows[i].next_s;
+        assert_int_equal(
+            dc_outdated_decide(&(struct dc_keeping){.now_s = rows[i].now_s}, &c, &err), 0);
+        assert_int_equal(dc_catalogue_find(&c, "A")->kept != NULL, rows[i].is_kept);
+    }
+}
+
+static void a_base_is_needed_until_its_dependants_are_gone(void **state)
+{
+    static const struct {
+        const char *stored;
+        bool by_prune, by_owner;
+    } rows[] = {
+        {"Z", false, false},    {"Z>", false, false},   {"ZB", false, false},
+        {"Zb", true, true},     {"Zb/", false, false},  {"Zb|", false, true},
+        {"Zb|@", false, false}, {"ZBc|", false, false}, {"ZB/c|", false, true},
+        {"ZB_c|", false, true}, {"ZB+c|", false, true}, {"Z_b|", false, false},
+        {"ZB_", false, false},  {"ZB_&", true, true},   {"ZBC_&", false, false},
+        {"A>Z", true, true},    {"A>/Z", false, false}, {"AZ", false, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].stored);
+        const struct dc_backup *z = dc_catalogue_find(&c, "Z");
+
+        if (dc_outdated_is_needed(&(struct dc_keeping){0}, &c, z) != rows[i].by_prune ||
+            dc_outdated_is_needed(&(struct dc_keeping){.is_owner = true}, &c, z) !=
+                rows[i].by_owner)
+            fail_msg("%s", rows[i].stored);
+    }
+}
+
+static void the_first_backup_reports_why_it_is_kept(void **state)
+{
+    static const struct {
+        const char *stored, *reason;
+        unsigned periods;
+        size_t last_copies;
+    } rows[] = {
+        {"A", "last", DC_KEPT_DAILY | DC_KEPT_YEARLY, 2},
+        {"Ab", "daily", DC_KEPT_DAILY | DC_KEPT_YEARLY, 0},
+        {"AB.C.", "yearly", DC_KEPT_YEARLY, 1},
+        {"A@B", "no owner's mark", 0, 0},
+        {"A@$B", "another owner", 0, 2},
+        {"A_", "may be being written", 0, 0},
+    };
+    const struct dc_keeping k = {.rules.periods = {[DC_DAILY] = 2, [DC_YEARLY] = 1}};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue(rows[i].stored);
+        dc_autojson json_t *last_copies = dc_outdated_last_copies(&c, c.backups);
+        struct dc_err err = {0};
+
+        assert_int_equal(dc_outdated_decide(&k, &c, &err), 0);
+        assert_string_equal(c.backups->kept, rows[i].reason);
+        assert_int_equal(c.backups->periods, rows[i].periods);
+        assert_non_null(last_copies);
+        assert_int_equal(json_array_size(last_copies), rows[i].last_copies);
+    }
+}
+
+static void a_failed_allocation_is_reported(void **state)
+{
+    DC_AUTO(dc_catalogue_done) struct dc_catalogue c = make_catalogue("A");
+    struct dc_err err = {0};
+
+    (void)state;
+    t_fault_arm(0);
+    assert_int_equal(dc_outdated_decide(&(struct dc_keeping){0}, &c, &err), -1);
+    assert_string_equal(err.msg, "list of backups");
+    json_set_alloc_funcs(malloc, free);
+    t_fault_arm(0);
+    assert_null(dc_outdated_last_copies(&c, c.backups));
+    assert_true(t_fault_disarm());
+}
+
+static void a_damaged_day_does_not_count(void **state)
+{
+    (void)state;
+    check_row(&(struct dc_keeping){.rules.periods[DC_DAILY] = 2}, "ABC!D", "BCD");
+}
+
+static void a_verdict_that_is_not_understood_is_a_suspicion(void **state)
+{
+    struct dc_verdict v;
+
+    (void)state;
+    dc_verdict_parse(
+        "decant-drill 1\ntried 7\nrestored 5\nsuspect 0\nlater x\ndamage a\tb\nend\n", &v);
+    assert_true(v.tried_s == 7 && v.restored_s == 5 && !v.is_suspect);
+    assert_string_equal(v.damage, "a?b");
+    dc_verdict_parse("decant-drill 1\ntried 7\nrestored 5\nsuspect 0\n", &v);
+    assert_true(v.is_suspect && v.restored_s == 0);
+    dc_verdict_parse("decant-drill 2\nsuspect 0\nend\n", &v);
+    assert_true(v.is_suspect);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(owners_and_prune_agree),
+        cmocka_unit_test(people_can_let_more_go),
+        cmocka_unit_test(only_the_owner_knows_what_is_written_or_read),
+        cmocka_unit_test(an_unfinished_backup_is_pruned_after_a_silent_day),
+        cmocka_unit_test(a_base_is_needed_until_its_dependants_are_gone),
+        cmocka_unit_test(the_first_backup_reports_why_it_is_kept),
+        cmocka_unit_test(a_failed_allocation_is_reported),
+        cmocka_unit_test(a_damaged_day_does_not_count),
+        cmocka_unit_test(a_verdict_that_is_not_understood_is_a_suspicion),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+/* claims/apply/fill_status.c: an agent's stream and its answer to StartFill, which overtake each other. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "claims/apply/fill_status.h"
+
+#define FILL "fill-1"
+
+int __wrap_dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod,
+                          const char *method, const ProtobufCMessage *req, uint32_t timeout_ms,
+                          const struct dc_agent_events *events, struct dc_agent_call **ret,
+                          struct dc_err *err);
+void __wrap_dc_wake(struct dc_work *work, const struct dc_reconciler *r, const char *key);
+struct dc_runtime *__wrap_dc_work_runtime(const struct dc_work *work);
+
+static struct dc_runtime runtime;
+static struct dc_agent_events stream; /* of the call that was made last */
+
+int __wrap_dc_agents_call(struct dc_agents *agents, const struct dc_agent_pod *pod,
+                          const char *method, const ProtobufCMessage *req, uint32_t timeout_ms,
+                          const struct dc_agent_events *events, struct dc_agent_call **ret,
+                          struct dc_err *err)
+{
+    (void)agents, (void)pod, (void)req, (void)timeout_ms, (void)err;
+    assert_string_equal(method, "WatchFills");
+    stream = *events;
+    *ret = (struct dc_agent_call *)&stream; /* nobody looks into it */
+    return 0;
+}
+
+void __wrap_dc_wake(struct dc_work *work, const struct dc_reconciler *r, const char *key)
+{
+    (void)work, (void)r, (void)key;
+}
+
+struct dc_runtime *__wrap_dc_work_runtime(const struct dc_work *work)
+{
+    (void)work;
+    return &runtime;
+}
+
+/* What the agent answers to StartFill. */
+static void answer(struct dc_claims *c, struct dc_entry *e)
+{
+    Decant__V1alpha1__FillStatus status = DECANT__V1ALPHA1__FILL_STATUS__INIT;
+
+    status.fill_id = (char[]){FILL};
+    status.generation = 1;
+    status.phase = DECANT__V1ALPHA1__FILL_PHASE__ATTACHING;
+    dc_fill_on_status(c, e, &status);
+}
+
+/* The stream's first message, from before the agent knew the fill. */
+static void begin_stream(void)
+{
+    Decant__V1alpha1__FillsUpdate update = DECANT__V1ALPHA1__FILLS_UPDATE__INIT;
+
+    update.complete = true;
+    stream.message(stream.arg, &update.base);
+}
+
+static void watch_fills(struct dc_claims *c, struct dc_entry *e, const struct dc_agent_pod *pod)
+{
+    assert_true(dc_fill_stream_join(c, e, pod));
+    dc_fill_stream_open(e);
+}
+
+enum { WATCH, ANSWER, DONE, STREAM, STEPS };
+
+static void test_order(void **state)
+{
+    static const struct {
+        int steps[STEPS];
+        enum dc_obs_fill_state ends;
+    } rows[] = {
+        {{WATCH, STREAM, ANSWER, DONE}, DC_FILL_RUNNING},
+        {{WATCH, ANSWER, STREAM, DONE}, DC_FILL_RUNNING},
+        {{WATCH, ANSWER, DONE, STREAM}, DC_FILL_RUNNING},
+        {{ANSWER, WATCH, STREAM, DONE}, DC_FILL_FAILED}, /* it has run before, and is unknown */
+    };
+    const struct dc_agent_pod pod = {.address = "192.0.2.1", .port = 8443};
+    const struct dc_err ok = {0};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_claims c = {0};
+        struct dc_entry e = {.uid = "u-1"};
+        struct dc_err err = {0};
+
+        assert_int_equal(dc_loop_new(&runtime.loop, &err), 0);
+        dc_fill_begin(&e, FILL, 1);
+        for (size_t k = 0; k < STEPS; k++) {
+            if (rows[i].steps[k] == WATCH)
+                watch_fills(&c, &e, &pod);
+            else if (rows[i].steps[k] == ANSWER)
+                answer(&c, &e);
+            else if (rows[i].steps[k] == DONE)
+                dc_fill_started(&e, &ok);
+            else
+                begin_stream();
+        }
+        if (e.fill.state != rows[i].ends)
+            fail_msg("row %zu: %s", i, dc_text(e.fill.message));
+        dc_fill_stream_leave(&e);
+        stream.done(stream.arg, &ok);
+        dc_fill_forget(&e.fill);
+        dc_loop_free(runtime.loop);
+    }
+}
+
+/* Where an upload begins over, the next try must not go on from what was there before. */
+static void test_starts_over(void **state)
+{
+    static char kept[] = "decant-journal 1 ...";
+    Decant__V1alpha1__FillStatus status = DECANT__V1ALPHA1__FILL_STATUS__INIT;
+    struct dc_claims c = {0};
+    struct dc_entry e = {.fill = {.hidden_uid = FILL, .generation = 1}};
+    struct dc_err err = {0};
+
+    (void)state;
+    struct dc_runtime_metrics *shared = NULL;
+    assert_int_equal(dc_runtime_metrics_new(&shared, &err), 0);
+    assert_int_equal(dc_claims_metrics_new(shared, &c.metrics, &err), 0);
+    status.fill_id = (char[]){FILL};
+    status.generation = 1;
+    status.phase = DECANT__V1ALPHA1__FILL_PHASE__WRITING;
+    status.checkpoint = kept;
+    dc_fill_on_status(&c, &e, &status);
+    assert_string_equal(e.fill.checkpoint, kept);
+    assert_true(e.fill.unsaved);
+    status.phase = DECANT__V1ALPHA1__FILL_PHASE__FAILED;
+    status.checkpoint = (char[]){""};
+    status.starts_over = true;
+    dc_fill_on_status(&c, &e, &status);
+    assert_null(e.fill.checkpoint);
+    assert_false(e.fill.unsaved);
+    assert_true(e.fill.starts_over); /* until there is another try */
+    dc_fill_renew(&e.fill, FILL, 2);
+    assert_false(e.fill.starts_over);
+    dc_fill_forget(&e.fill);
+    dc_claims_metrics_free(c.metrics);
+    dc_runtime_metrics_free(shared);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_order),
+                                       cmocka_unit_test(test_starts_over)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

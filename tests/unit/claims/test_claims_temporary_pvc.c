@@ -1,0 +1,492 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/claims/test_claims_temporary_pvc.c - the hidden claim as it is sent, and the patches with their tests. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "base/text/json.h"
+#include "claims/apply/temporary_pvc.h"
+#include "runtime/names.h"
+#include "shared/worker_pod/worker_pod.h"
+
+static json_t *parse(const char *text)
+{
+    json_t *j = json_loads(text, 0, NULL);
+
+    assert_non_null(j);
+    return j;
+}
+
+static const char claim_text[] =
+    "{\"metadata\":{\"namespace\":\"ns\",\"name\":\"disk\",\"uid\":\"u-1\",\"resourceVersion\":"
+    "\"9\",\"labels\":{\"app\":\"x\"},\"annotations\":{\"team\":\"blue\",\"populator.cdi."
+    "kubevirt.io/"
+    "retry\":\"2\"}},"
+    "\"spec\":{\"accessModes\":[\"ReadWriteMany\"],\"resources\":{\"requests\":{\"storage\":"
+    "\"1Gi\"}},\"storageClassName\":\"fast\",\"volumeMode\":\"Block\","
+    "\"volumeAttributesClassName\":"
+    "\"gold\",\"dataSourceRef\":{\"apiGroup\":\"populator.cdi.kubevirt.io\",\"kind\":"
+    "\"Import\","
+    "\"name\":\"image\"}}}";
+static const char source_text[] =
+    "{\"kind\":\"Import\",\"metadata\":{\"name\":\"image\",\"uid\":\"s-1\",\"generation\":3},"
+    "\"spec\":{\"http\":{\"url\":\"http://h/a\",\"secretRef\":\"login\"}}}";
+
+static json_t *make_for(json_t *stolen, const char *node)
+{
+    dc_autojson json_t *claim = stolen;
+    dc_autojson json_t *source = parse(source_text);
+    const struct dc_hidden_claim_spec spec = {
+        .claim = claim,
+        .route = {.supply = DC_SUPPLY_PROVISIONED, .writer = DC_WRITER_AGENT},
+        .source = source,
+        .volumes_ns = "hidden",
+
+        .node = node,
+        .validator = "\"etag\"",
+        .attempt = 2};
+    struct dc_err err = {0};
+    json_t *hidden = NULL;
+
+    assert_int_equal(dc_hidden_claim_make(&spec, &hidden, &err), 0);
+    return hidden;
+}
+
+static json_t *make(const char *node)
+{
+    return make_for(parse(claim_text), node);
+}
+
+static void test_make(void **state)
+{
+    dc_autojson json_t *p = make("");
+
+    (void)state;
+    assert_string_equal(dc_json_str(p, "metadata.name"), "prime-u-1");
+    assert_string_equal(dc_json_str(p, "metadata.namespace"), "hidden");
+    assert_true(dc_is_hidden_claim(p, "hidden"));
+    assert_false(dc_is_hidden_claim(p, "ns"));
+    assert_string_equal(dc_json_label(p, "velero.io/exclude-from-backup"), "true");
+    assert_string_equal(dc_json_label(p, DC_LABEL_CLAIM_UID), "u-1");
+    assert_string_equal(dc_json_annotation(p, DC_NOTE_CLAIM), "ns/disk");
+    assert_string_equal(dc_json_annotation(p, DC_NOTE_ATTEMPT), "2");
+    assert_string_equal(dc_json_annotation(p, DC_NOTE_RETRY), "2");
+    assert_null(dc_json_annotation(p, DC_NOTE_SELECTED_NODE));
+    assert_null(dc_json_annotation(p, DC_NOTE_NODE));
+    assert_string_equal(
+        json_string_value(json_array_get(dc_json_at(p, "metadata.finalizers"), 0)),
+        DC_HIDDEN_CLAIM_FINALIZER);
+    assert_string_equal(dc_json_str(p, "spec.volumeAttributesClassName"), "gold");
+    assert_string_equal(dc_json_str(p, "spec.resources.requests.storage"), "1Gi");
+    assert_null(dc_json_at(p, "spec.dataSourceRef")); /* or it would wait for itself */
+    assert_null(dc_json_label(p, "app"));
+}
+
+static json_t *with_modes(const char *one, const char *other)
+{
+    json_t *claim = parse(claim_text);
+    json_t *modes = json_pack("[s]", one);
+
+    if (other)
+        json_array_append_new(modes, json_string(other));
+    json_object_set_new(json_object_get(claim, "spec"), "accessModes", modes);
+    return claim;
+}
+
+/* A volume that is only to be read has to be written once; all other modes stay as they are. */
+static void test_modes(void **state)
+{
+    static const struct {
+        const char *asked[2], *first;
+        size_t n;
+    } rows[] = {
+        {{"ReadWriteOnce", NULL}, "ReadWriteOnce", 1},
+        {{"ReadWriteOncePod", NULL}, "ReadWriteOncePod", 1},
+        {{"ReadOnlyMany", NULL}, "ReadWriteOnce", 1},
+        {{"ReadOnlyMany", "ReadWriteMany"}, "ReadOnlyMany", 2},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        json_t *claim = with_modes(rows[i].asked[0], rows[i].asked[1]);
+        dc_autojson json_t *p = make_for(claim, "");
+        const json_t *modes = dc_json_at(p, "spec.accessModes");
+
+        assert_int_equal(json_array_size(modes), rows[i].n);
+        assert_string_equal(json_string_value(json_array_get(modes, 0)), rows[i].first);
+    }
+}
+
+static void test_node(void **state)
+{
+    dc_autojson json_t *p = make("node-1");
+
+    (void)state;
+    assert_string_equal(dc_json_annotation(p, DC_NOTE_SELECTED_NODE), "node-1");
+    assert_string_equal(dc_json_annotation(p, DC_NOTE_NODE), "node-1");
+    assert_string_equal(dc_json_annotation(p, DC_NOTE_GENERATION), "1");
+}
+
+static void test_source(void **state)
+{
+    dc_autojson json_t *p = make("");
+    dc_autojson json_t *bad =
+        parse("{\"metadata\":{\"annotations\":{\"" DC_NOTE_SOURCE "\":\"{\"}}}");
+    dc_autojson json_t *none = parse("{}");
+    dc_autojson json_t *used = NULL;
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_hidden_claim_source(p, &used, &err), 0);
+    assert_string_equal(dc_json_str(used, "uid"), "s-1");
+    assert_int_equal(dc_json_int(used, "generation"), 3);
+    assert_string_equal(dc_json_str(used, "validator"), "\"etag\"");
+    assert_string_equal(dc_json_str(used, "spec.http.secretRef"), "login");
+    assert_int_equal(dc_hidden_claim_source(none, &used, &err), -1);
+    assert_int_equal(err.kind, DC_CORRUPT);
+    dc_err_clear(&err);
+    assert_int_equal(dc_hidden_claim_source(bad, &used, &err), -1);
+}
+
+/* The operation on path; NULL: there is none. */
+static const json_t *op(const json_t *patch, const char *name, const char *path)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach (patch, i, item)
+        if (strcmp(dc_json_text_or_empty(item, "op"), name) == 0 &&
+            strcmp(dc_json_text_or_empty(item, "path"), path) == 0)
+            return item;
+    return NULL;
+}
+
+#define NOTE(key) "/metadata/annotations/populator.cdi.kubevirt.io~1" key
+
+static void test_rebind(void **state)
+{
+    dc_autojson json_t *claim = parse(claim_text);
+    dc_autojson json_t *hidden =
+        parse("{\"metadata\":{\"namespace\":\"hidden\",\"uid\":\"p-1\",\"annotations\":{"
+              "\"" DC_NOTE_POPULATED "\":\"sha256:ab\"}}}");
+    dc_autojson json_t *volume = parse("{\"metadata\":{\"name\":\"v\",\"uid\":\"v-1\","
+                                       "\"resourceVersion\":\"7\",\"annotations\":{}},"
+                                       "\"spec\":{\"claimRef\":{\"uid\":\"p-1\"}}}");
+    dc_autojson json_t *bare =
+        parse("{\"metadata\":{\"name\":\"v\",\"uid\":\"v-1\",\"resourceVersion\":\"7\"}}");
+    dc_autojson json_t *patch = NULL;
+    dc_autojson json_t *other = NULL;
+    const struct dc_permit unused = {.uid = dc_uid(volume), .may_delete = true};
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_volume_rebind(volume, hidden, claim, unused, &patch, &err), 0);
+    assert_string_equal(dc_json_str(op(patch, "test", "/metadata/resourceVersion"), "value"),
+                        "7");
+    assert_string_equal(dc_json_str(op(patch, "test", "/metadata/uid"), "value"), "v-1");
+    assert_string_equal(dc_json_str(op(patch, "test", "/spec/claimRef/uid"), "value"), "p-1");
+    assert_string_equal(dc_json_str(op(patch, "test", "/status/phase"), "value"), "Bound");
+    const json_t *ref = op(patch, "replace", "/spec/claimRef");
+    assert_string_equal(dc_json_str(ref, "value.uid"), "u-1");
+    assert_string_equal(dc_json_str(ref, "value.namespace"), "ns");
+    assert_string_equal(dc_json_str(ref, "value.name"), "disk");
+    assert_string_equal(dc_json_str(ref, "value.resourceVersion"), "9");
+    assert_string_equal(dc_json_str(op(patch, "add", NOTE("populated-from")), "value"),
+                        "ns/image");
+    assert_string_equal(dc_json_str(op(patch, "add", NOTE("populated")), "value"), "sha256:ab");
+    assert_null(op(patch, "add", "/metadata/annotations"));
+    assert_null(op(patch, "replace", "/spec/accessModes"));
+
+    assert_int_equal(dc_volume_rebind(bare, hidden, claim, unused, &other, &err), 0);
+    assert_non_null(op(other, "add", "/metadata/annotations"));
+
+    assert_null(op(patch, "replace", "/spec/persistentVolumeReclaimPolicy"));
+    dc_autojson json_t *temporary =
+        parse("{\"metadata\":{\"name\":\"export-e-1.0\",\"ownerReferences\":[{\"kind\":"
+              "\"VolumeExport\",\"uid\":\"e-1\"}]}}");
+    dc_autojson json_t *fourth = NULL;
+    assert_int_equal(dc_volume_rebind(volume, hidden, temporary, unused, &fourth, &err), 0);
+    assert_string_equal(
+        dc_json_str(op(fourth, "replace", "/spec/persistentVolumeReclaimPolicy"), "value"),
+        "Delete");
+
+    /* The volume is given with the modes that claim asked for, not with the one it was filled by. */
+    dc_autojson json_t *reader = with_modes("ReadOnlyMany", NULL);
+    dc_autojson json_t *third = NULL;
+    assert_int_equal(dc_volume_rebind(volume, hidden, reader, unused, &third, &err), 0);
+    const json_t *modes = op(third, "replace", "/spec/accessModes");
+    assert_string_equal(json_string_value(json_array_get(json_object_get(modes, "value"), 0)),
+                        "ReadOnlyMany");
+}
+
+static void test_records(void **state)
+{
+    dc_autojson json_t *p = make("node-1");
+    dc_autojson json_t *fill = NULL;
+    dc_autojson json_t *done = NULL;
+    dc_autojson json_t *failed = NULL;
+    struct dc_err err = {0};
+
+    (void)state;
+    dc_autojson json_t *release = NULL, *early = NULL, *freed = NULL;
+    dc_autojson json_t *unfilled = make("");
+
+    json_object_set_new(json_object_get(p, "metadata"), "uid", json_string("p-1"));
+    assert_int_equal(dc_hidden_claim_record_fill(
+                         p, &(struct dc_action){.node = "node-1", .from = "", .generation = 2},
+                         "", false, &fill, &err),
+                     0);
+    assert_string_equal(dc_json_str(op(fill, "test", "/metadata/uid"), "value"), "p-1");
+    assert_string_equal(dc_json_str(op(fill, "test", NOTE("generation")), "value"), "1");
+    assert_string_equal(dc_json_str(op(fill, "add", NOTE("generation")), "value"), "2");
+    assert_null(op(fill, "add", NOTE("from")));
+    assert_null(op(fill, "add", NOTE("sends")));
+    dc_autojson json_t *exported = NULL, *local = NULL;
+    assert_int_equal(dc_hidden_claim_record_fill(p,
+                                                 &(struct dc_action){.node = "node-1",
+                                                                     .from = "node-2",
+                                                                     .generation = 2,
+                                                                     .sends = true},
+                                                 "", false, &exported, &err),
+                     0);
+    assert_string_equal(dc_json_str(op(exported, "add", NOTE("from")), "value"), "node-2");
+    assert_string_equal(dc_json_str(op(exported, "add", NOTE("sends")), "value"), "2");
+    json_object_set_new(dc_json_at(p, "metadata.annotations"), DC_NOTE_FROM,
+                        json_string("node-2"));
+    assert_int_equal(dc_hidden_claim_record_fill(
+                         p, &(struct dc_action){.node = "node-1", .from = "", .generation = 3},
+                         "", false, &local, &err),
+                     0);
+    assert_string_equal(dc_json_str(op(local, "add", NOTE("from")), "value"), "");
+    /* What has begun over must not go on from what was there before. */
+    dc_autojson json_t *over = NULL, *kept = NULL;
+    assert_int_equal(dc_hidden_claim_record_fill(
+                         p, &(struct dc_action){.node = "node-1", .from = "", .generation = 3},
+                         "", true, &kept, &err),
+                     0);
+    assert_null(op(kept, "add", NOTE("checkpoint")));
+    json_object_set_new(dc_json_at(p, "metadata.annotations"), DC_NOTE_CHECKPOINT,
+                        json_string("so far"));
+    assert_int_equal(dc_hidden_claim_record_fill(
+                         p, &(struct dc_action){.node = "node-1", .from = "", .generation = 3},
+                         "", true, &over, &err),
+                     0);
+    assert_string_equal(dc_json_str(op(over, "add", NOTE("checkpoint")), "value"), "");
+    const struct dc_fill_result result = {"sha256:ab", "", NULL};
+    assert_int_equal(dc_hidden_claim_record_done(p, &result, false, &done, &err), 0);
+    assert_null(op(done, "remove", "/metadata/finalizers/0"));
+    assert_string_equal(dc_json_str(op(done, "test", NOTE("generation")), "value"), "1");
+    assert_string_equal(dc_json_str(op(done, "add", NOTE("populated")), "value"), "sha256:ab");
+    assert_int_equal(dc_hidden_claim_record_done(p, &result, true, &freed, &err), 0);
+    assert_string_equal(dc_json_str(op(freed, "test", NOTE("generation")), "value"), "1");
+    assert_non_null(op(freed, "remove", "/metadata/finalizers/0"));
+    const struct dc_report report = {.reason = "Why", .message = "so \"it\" is"};
+    assert_int_equal(dc_hidden_claim_record_failed(p, &report, &failed, &err), 0);
+    assert_string_equal(dc_json_str(op(failed, "test", NOTE("generation")), "value"), "1");
+    assert_int_equal(dc_hidden_claim_release(p, false, &release, &err), 0);
+    assert_string_equal(dc_json_str(op(release, "test", NOTE("generation")), "value"), "1");
+    assert_non_null(op(release, "remove", "/metadata/finalizers/0"));
+    /* Before the first attempt there is nothing but the version to hold on to. */
+    json_object_update_new(json_object_get(unfilled, "metadata"),
+                           json_pack("{ss ss}", "uid", "p-1", "resourceVersion", "5"));
+    assert_int_equal(dc_hidden_claim_release(unfilled, false, &early, &err), 0);
+    assert_string_equal(dc_json_str(op(early, "test", "/metadata/resourceVersion"), "value"),
+                        "5");
+    assert_null(op(release, "test", "/metadata/resourceVersion"));
+    dc_autojson json_t *note = parse(dc_json_str(op(failed, "add", NOTE("failed")), "value"));
+    assert_string_equal(dc_json_str(note, "message"), "so \"it\" is");
+}
+
+/* What the API server makes of metadata.finalizers; false: a test failed. */
+static bool apply_to_finalizers(const json_t *patch, json_t *finalizers)
+{
+    static const char path[] = "/metadata/finalizers";
+    json_t *one;
+    size_t i;
+
+    json_array_foreach (patch, i, one) {
+        const char *at = dc_json_str(one, "path");
+
+        if (strncmp(at, path, strlen(path)) != 0)
+            continue;
+        if (strcmp(dc_json_str(one, "op"), "remove") == 0)
+            assert_int_equal(
+                json_array_remove(finalizers, strtoul(at + strlen(path) + 1, NULL, 10)), 0);
+        else if (!json_equal(json_object_get(one, "value"), finalizers))
+            return false;
+    }
+    return true;
+}
+
+/* Kubernetes' finalizer goes with ours, wherever they stand; anybody else's stays. */
+static void test_release_unused(void **state)
+{
+    static const char *const rows[][3] = {
+        {DC_PROTECTION_FINALIZER, DC_HIDDEN_CLAIM_FINALIZER, "x/y"},
+        {DC_HIDDEN_CLAIM_FINALIZER, "x/y", DC_PROTECTION_FINALIZER},
+        {"x/y", DC_HIDDEN_CLAIM_FINALIZER},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *p = make("node-1"), *patch = NULL;
+        json_t *list = json_array();
+        struct dc_err err = {0};
+
+        for (size_t k = 0; k < DC_LEN(rows[i]) && rows[i][k]; k++)
+            json_array_append_new(list, json_string(rows[i][k]));
+        json_object_update_new(json_object_get(p, "metadata"),
+                               json_pack("{ss so}", "uid", "p-1", "finalizers", list));
+        assert_int_equal(dc_hidden_claim_release(p, true, &patch, &err), 0);
+        dc_autojson json_t *left = json_deep_copy(list);
+        assert_true(apply_to_finalizers(patch, left));
+        assert_int_equal(json_array_size(left), 1);
+        assert_string_equal(json_string_value(json_array_get(left, 0)), "x/y");
+    }
+}
+
+/* Names have 253 bytes at most, and namespaces 63. */
+static void test_claim_text(void **state)
+{
+    char ns[64], name[254], text[DC_CLAIM_TEXT_SIZE];
+
+    (void)state;
+    assert_string_equal(dc_claim_text("ns", "disk", text), "ns/disk");
+    memset(ns, 'n', sizeof ns - 1);
+    memset(name, 'c', sizeof name - 1);
+    ns[63] = name[253] = '\0';
+    (void)dc_claim_text("n", name, text);
+    assert_int_equal(strlen(text), 255);
+    assert_int_equal(text[254], 'c');
+    (void)dc_claim_text(ns, name, text);
+    assert_int_equal(strlen(text), 255);
+    assert_string_equal(text + 250, "cc...");
+}
+
+/* The manifest that kubectl notes still has what the API server has dropped. */
+static void test_dropped(void **state)
+{
+#define NAMED(group) "{\"spec\":{\"dataSource\":{\"apiGroup\":\"" group "\"}}}"
+#define ABROAD(group, ns) \
+    "{\"spec\":{\"dataSourceRef\":{\"apiGroup\":\"" group "\",\"namespace\":\"" ns "\"}}}"
+    static const struct {
+        const char *ref, *manifest;
+        enum dc_dropped dropped;
+    } rows[] = {
+        {NULL, NULL, DC_DROPPED_NOTHING},
+        {NULL, NAMED("populator.cdi.kubevirt.io"), DC_DROPPED_SOURCE},
+        {NULL, ABROAD("populator.cdi.kubevirt.io", "other"), DC_DROPPED_NAMESPACE},
+        {NULL, ABROAD("populator.cdi.kubevirt.io", ""), DC_DROPPED_NOTHING},
+        {NULL, ABROAD("snapshot.storage.k8s.io", "other"), DC_DROPPED_NOTHING},
+        {"image", ABROAD("populator.cdi.kubevirt.io", "other"), DC_DROPPED_NOTHING},
+        {NULL, NAMED("snapshot.storage.k8s.io"), DC_DROPPED_NOTHING},
+        {NULL, "{\"metadata\":{\"annotations\":{\"" DC_NOTE_RETRY "\":\"1\"}}}",
+         DC_DROPPED_NOTHING},
+        {NULL, "{\"populator.cdi.kubevirt.io", DC_DROPPED_NOTHING},
+        {"image", NAMED("populator.cdi.kubevirt.io"), DC_DROPPED_NOTHING},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *claim = json_pack("{s{s{}}s{}}", "metadata", "annotations", "spec");
+
+        if (rows[i].ref)
+            json_object_set_new(json_object_get(claim, "spec"), "dataSourceRef",
+                                json_pack("{ss}", "name", rows[i].ref));
+        if (rows[i].manifest)
+            json_object_set_new(dc_json_at(claim, "metadata.annotations"), DC_NOTE_MANIFEST,
+                                json_string(rows[i].manifest));
+        assert_int_equal(dc_dropped_source(claim), rows[i].dropped);
+    }
+}
+
+/* What was created without kubectl apply has no manifest, but who set which field. */
+static void test_dropped_of_managed_fields(void **state)
+{
+    static const struct {
+        const char *spec, *fields, *manifest;
+        enum dc_dropped dropped;
+    } rows[] = {
+        {"{}", "[\"f:dataSourceRef\"]", NULL, DC_DROPPED_NAMESPACE},
+        {"{}", "[\"f:dataSource\",\"f:dataSourceRef\"]", NULL, DC_DROPPED_NAMESPACE},
+        {"{}", "[\"f:dataSource\"]", NULL, DC_DROPPED_SOURCE},
+        {"{}", "[]", NULL, DC_DROPPED_NOTHING},
+        {"{}", "[{\"manager\":\"helm\"}]", NULL, DC_DROPPED_NOTHING},
+        {"{\"dataSourceRef\":{}}", "[\"f:dataSourceRef\"]", NULL, DC_DROPPED_NOTHING},
+        {"{}", "[\"f:dataSource\"]", NAMED("snapshot.storage.k8s.io"), DC_DROPPED_NOTHING},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *claim =
+            json_pack("{s{s{}so}so}", "metadata", "annotations", "managedFields",
+                      parse(rows[i].fields), "spec", parse(rows[i].spec));
+
+        if (rows[i].manifest)
+            json_object_set_new(dc_json_at(claim, "metadata.annotations"), DC_NOTE_MANIFEST,
+                                json_string(rows[i].manifest));
+        assert_int_equal(dc_dropped_source(claim), rows[i].dropped);
+    }
+}
+
+static void test_claim_finalizer(void **state)
+{
+    dc_autojson json_t *claim = parse(claim_text);
+    dc_autojson json_t *on = NULL, *off = NULL;
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(dc_claim_mark(claim, &on, &err), 0);
+    assert_string_equal(dc_json_str(op(on, "test", "/metadata/uid"), "value"), "u-1");
+    json_object_set_new(json_object_get(claim, "metadata"), "finalizers",
+                        json_pack("[ss]", DC_CLAIM_FINALIZER, DC_PROTECTION_FINALIZER));
+    assert_int_equal(dc_claim_release(claim, true, &off, &err), 0);
+    assert_string_equal(dc_json_str(op(off, "test", "/metadata/uid"), "value"), "u-1");
+    assert_non_null(op(off, "test", "/metadata/finalizers"));
+    assert_non_null(op(off, "remove", "/metadata/finalizers/0"));
+    assert_non_null(op(off, "remove", "/metadata/finalizers/1"));
+}
+
+static void test_label_value(void **state)
+{
+    char label[DC_LABEL_SIZE], other[DC_LABEL_SIZE];
+    char name[101];
+
+    (void)state;
+    assert_string_equal(dc_label_value("disk", label), "disk");
+    memset(name, 'a', 100);
+    name[100] = '\0';
+    dc_label_value(name, label);
+    assert_int_equal(strlen(label), 63);
+    name[99] = 'b';
+    assert_string_not_equal(dc_label_value(name, other), label);
+    memset(name + 40, '.', 20); /* a value may not have a dot before its last part */
+    dc_label_value(name, label);
+    assert_null(strstr(label, ".-"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_make),
+        cmocka_unit_test(test_node),
+        cmocka_unit_test(test_modes),
+        cmocka_unit_test(test_source),
+        cmocka_unit_test(test_rebind),
+        cmocka_unit_test(test_records),
+        cmocka_unit_test(test_release_unused),
+        cmocka_unit_test(test_label_value),
+        cmocka_unit_test(test_claim_text),
+        cmocka_unit_test(test_dropped),
+        cmocka_unit_test(test_dropped_of_managed_fields),
+        cmocka_unit_test(test_claim_finalizer),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+/* cli/check_rights.c: the roles of deploy/rbac as questions about accounts. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "cli/doctor/check.h"
+
+static bool is(const char *a, const char *b)
+{
+    return (!a && !b) || (a && b && strcmp(a, b) == 0);
+}
+
+static void the_manifests_rights(void **state)
+{
+    static const struct cli_right wanted[] = {
+        {"decant-controller", NULL, "", "persistentvolumes", NULL, "patch", true},
+        {"decant-controller", NULL, "populator.cdi.kubevirt.io", "imports/status", NULL,
+         "patch", true},
+        {"decant-controller", NULL, "storage.k8s.io", "csidrivers", NULL, "watch", true},
+        {"decant-controller", "volumes", "", "persistentvolumeclaims", NULL, "create", true},
+        {"decant-controller", NULL, "", "pods", NULL, "list", true},
+        {"decant-controller", "system", "coordination.k8s.io", "leases", "decant-controller",
+         "update", true},
+        {"decant-gateway", NULL, "authentication.k8s.io", "tokenreviews", NULL, "create", true},
+        {"decant-node", NULL, "", "secrets", NULL, "get", false},
+    };
+    static struct cli_rights rights;
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(cli_rights_read("system", "volumes", NULL, &rights, &err), 0);
+    assert_true(rights.n > 40 && rights.n < CLI_RIGHTS_MAX); /* none was cut off */
+    for (size_t i = 0; i < DC_LEN(wanted); i++) {
+        const struct cli_right *w = &wanted[i];
+        size_t n = 0;
+
+        for (size_t k = 0; k < rights.n; k++) {
+            const struct cli_right *r = &rights.right[k];
+
+            n += is(r->account, w->account) && is(r->ns, w->ns) && is(r->group, w->group) &&
+                 is(r->resource, w->resource) && is(r->name, w->name) && is(r->verb, w->verb) &&
+                 r->needed == w->needed;
+        }
+        if (n != 1)
+            fail_msg("%s %s: %zu times", w->verb, w->resource, n);
+    }
+    for (size_t k = 0; k < rights.n; k++) {
+        const struct cli_right *r = &rights.right[k];
+
+        assert_true(r->account[0] && r->group && r->resource && r->resource[0] && r->verb);
+        assert_true(!r->ns || is(r->ns, "system") || is(r->ns, "volumes"));
+    }
+    cli_rights_done(&rights);
+}
+
+static void unused_roles_are_not_required(void **state)
+{
+    dc_autojson json_t *deployment =
+        json_pack("{s{s{s{s[{s[s]}]}}}}", "spec", "template", "spec", "containers", "args",
+                  "--disable-feature=cdi");
+    static struct cli_rights rights;
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(cli_rights_read("system", "volumes", deployment, &rights, &err), 0);
+    assert_true(rights.n > 40);
+    for (size_t i = 0; i < rights.n; i++) {
+        assert_string_not_equal(rights.right[i].account, "decant-gateway");
+        assert_string_not_equal(rights.right[i].group, "cdi.kubevirt.io");
+    }
+    cli_rights_done(&rights);
+}
+
+static void a_review(void **state)
+{
+    const struct cli_right right = {.account = "decant-controller",
+                                    .group = "storage.k8s.io",
+                                    .resource = "csinodes",
+                                    .verb = "get"};
+    const struct cli_right below = {.account = "decant-controller",
+                                    .ns = "v",
+                                    .group = "",
+                                    .resource = "imports/status",
+                                    .name = "x",
+                                    .verb = "patch"};
+    dc_autojson json_t *a = cli_right_review(&right, "s"), *b = cli_right_review(&below, "s");
+
+    (void)state;
+    assert_string_equal(dc_json_str(a, "spec.user"),
+                        "system:serviceaccount:s:decant-controller");
+    assert_string_equal(json_string_value(json_array_get(dc_json_at(a, "spec.groups"), 1)),
+                        "system:serviceaccounts:s");
+    assert_string_equal(dc_json_str(a, "spec.resourceAttributes.group"), "storage.k8s.io");
+    assert_string_equal(dc_json_str(a, "spec.resourceAttributes.resource"), "csinodes");
+    assert_null(dc_json_at(a, "spec.resourceAttributes.namespace"));
+    assert_null(dc_json_at(a, "spec.resourceAttributes.subresource"));
+    assert_null(dc_json_at(a, "spec.resourceAttributes.name"));
+    assert_string_equal(dc_json_str(b, "spec.resourceAttributes.resource"), "imports");
+    assert_string_equal(dc_json_str(b, "spec.resourceAttributes.subresource"), "status");
+    assert_string_equal(dc_json_str(b, "spec.resourceAttributes.namespace"), "v");
+    assert_string_equal(dc_json_str(b, "spec.resourceAttributes.name"), "x");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_manifests_rights),
+                                       cmocka_unit_test(unused_roles_are_not_required),
+                                       cmocka_unit_test(a_review)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

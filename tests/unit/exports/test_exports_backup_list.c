@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_exports_backup_list.c - the backups of a schedule: whose they are, which is next, and when one is overdue. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "exports/backups/backup_list.h"
+#include "exports/bucket_layout.h"
+#include "exports/reader/volume.h"
+#include "report_fixture.h"
+
+#define SNAPSHOT "db-20260131-020000"
+enum { HOUR = 3600, DAY = 24 * HOUR };
+
+/* With ' for ". */
+static json_t *parse(const char *text)
+{
+    dc_autofree char *copy = strdup(text);
+
+    for (char *at = copy; (at = strchr(at, '\''));)
+        *at = '"';
+    json_t *j = json_loads(copy, JSON_DECODE_ANY, NULL);
+    assert_non_null(j);
+    return j;
+}
+
+static void set(json_t *object, const char *path, const char *key, const char *value)
+{
+    assert_true(dc_json_put(dc_json_at(object, path), key, parse(value)));
+}
+
+static json_t *make_export(void)
+{
+    return parse("{'metadata':{'name':'db','namespace':'shop','uid':'u-1',"
+                 "'creationTimestamp':'1970-01-01T12:00:00Z'},'spec':{'snapshotsToKeep':1,"
+                 "'fullEvery':1,'source':{'kind':'WorkloadSnapshot','name':'db'},"
+                 "'destination':{'s3':{'url':'s3://b/db','secretRef':'login'}}},"
+                 "'status':{'phase':'Scheduled','snapshots':[],'storing':{'name':'" SNAPSHOT
+                 "'},'backupDeadline':'1970-01-03T00:00:00Z'}}");
+}
+
+/* --- The child --- */
+
+static void owner_references_prove_nothing(void **state)
+{
+    static const char *const forged[][3] = {
+        {"metadata", "namespace", "'other'"},
+        {"metadata", "name", "'zz'"},
+        {"spec.source", "name", "'zz-20260131-020000'"},
+        {"spec.source", "kind", "'PersistentVolumeClaim'"},
+        {"spec.destination.s3", "url", "'s3://other/db/" SNAPSHOT "'"},
+        {"spec.destination.s3", "secretRef", "'other'"},
+        {"spec.destination", "format", "'gzip'"},
+        {"spec.destination", "encryption", "{'secretRef':'other'}"},
+        {"spec.destination", "changesSince", "'other'"}};
+    dc_autojson json_t *export = make_export(), *older = make_export();
+    dc_autojson json_t *child = dc_ex_scheduled_make(export, SNAPSHOT);
+    dc_autojson json_t *unasked = dc_ex_scheduled_make(export, "db-20990101-000000");
+
+    (void)state;
+    set(older, "status", "backupDeadline", "null"); /* of the release without status.storing */
+    set(older, "status", "storing", "null");
+    for (size_t i = 0; i < DC_LEN(forged); i++) {
+        dc_autojson json_t *other = json_deep_copy(child);
+
+        set(other, forged[i][0], forged[i][1], forged[i][2]);
+        assert_false(dc_ex_is_child(export, other));
+        assert_false(dc_ex_is_child(older, other));
+    }
+    assert_false(dc_ex_is_child(export, unasked));
+    assert_true(dc_ex_is_child(older, child));
+    set(child, "metadata", "ownerReferences", "[]");
+    assert_true(dc_ex_is_child(export, child));
+    assert_false(dc_ex_is_child(older, child));
+}
+
+static void a_plain_export_is_no_child_of_an_encrypted_one(void **state)
+{
+    dc_autojson json_t *export = make_export();
+    dc_autojson json_t *plain = dc_ex_scheduled_make(export, SNAPSHOT);
+
+    (void)state;
+    set(export, "spec.destination", "encryption", "{'secretRef':'key'}");
+    dc_autojson json_t *child = dc_ex_scheduled_make(export, SNAPSHOT);
+    assert_false(dc_ex_is_child(export, plain));
+    assert_true(dc_ex_is_child(export, child));
+}
+
+static void order_is_not_by_name(void **state)
+{
+    static const struct {
+        const char *last, *name, *status;
+        bool later;
+    } rows[] = {
+        {"[]", "'db-1'", "{}", true},
+        {"[{'name':'db-1'}]", "'db-1'", "{'schedule':{'uid':'s','number':2}}", false},
+        {"[{'name':'db-9','schedule':{'uid':'s','number':1}}]", "'db-1'",
+         "{'schedule':{'uid':'s','number':2}}", true},
+        {"[{'name':'db-1','schedule':{'uid':'s','number':3}}]", "'db-9'",
+         "{'schedule':{'uid':'s','number':2}}", false},
+        {"[{'name':'db-9','schedule':{'uid':'former','number':3}}]", "'db-1'",
+         "{'schedule':{'uid':'s','number':1}}", true},
+        {"[{'name':'db-words','completionTime':'1970-01-01T00:00:00Z'}]", "'db-1'", "{}", true},
+        {"[{'name':'db-2','completionTime':'1970-01-03T00:00:00Z'}]", "'db-1'", "{}", false},
+        {"[{'name':'db-2','completionTime':'1970-01-03T00:00:00Z'}]", "'db-3'", "{}", true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *list = parse(rows[i].last);
+        dc_autojson json_t *snapshot = json_pack(
+            "{s{so ss} so}", "metadata", "name", parse(rows[i].name), "creationTimestamp",
+            "1970-01-02T00:00:00Z", "status", parse(rows[i].status));
+
+        if (dc_ex_is_later(list, snapshot) != rows[i].later)
+            fail_msg("row %zu", i);
+        assert_false(dc_ex_is_later(list, NULL));
+    }
+}
+
+static void names_its_objects(void **state)
+{
+    dc_autojson json_t *export = make_export();
+
+    (void)state;
+    set(export, "status", "servers", "[{'volume':'a','generation':1},{'volume':'b'}]");
+    dc_autojson json_t *all = dc_ex_object_names(export, DC_EX_ALL_OBJECTS);
+    dc_autojson json_t *unwritten = dc_ex_object_names(export, DC_EX_UNWRITTEN_OBJECTS);
+    dc_autojson json_t *expected =
+        parse("['manifests.yaml','b.decant-chain','b.zst','b.changes','b.decant-etags']");
+    assert_int_equal(json_array_size(all), 9);
+    assert_string_equal(json_string_value(json_array_get(all, 0)), "manifests.yaml");
+    assert_true(json_equal(unwritten, expected));
+}
+
+/* --- Partial backups --- */
+
+static void a_partial_backup_is_no_success(void **state)
+{
+    dc_autojson json_t *export = make_export();
+    dc_autojson json_t *list =
+        parse("[{'completionTime':'1970-01-02T00:00:00Z'},{'missingVolumes':['data'],'"
+              "completionTime':'1970-01-04T00:00:00Z'}]");
+
+    (void)state;
+    assert_int_equal(dc_ex_last_backup(export, list), DAY);
+}
+
+static void a_partial_backup_says_so(void **state)
+{
+    dc_autojson json_t *export = make_export();
+    dc_autojson json_t *snapshot =
+        parse("{'status':{'excludedVolumes':[{'name':'tmp','reason':'NotAClaim'},"
+              "{'name':'data','reason':'NoSnapshotClass'}]}}");
+    dc_autojson json_t *expected = parse("['data']");
+    struct dc_ex_memory m = {0};
+    struct dc_ex_volume volume = {.memory = &m, .name = "logs"};
+
+    (void)state;
+    (void)report_push(export, snapshot, &volume, 1, 0);
+    const json_t *push =
+        report_push(export, NULL, &volume, 1, 0); /* another controller goes on */
+    assert_true(json_equal(dc_json_at(push, "missingVolumes"), expected));
+}
+
+/* --- Health --- */
+
+static void deadlines(void **state)
+{
+    /* 1970-01-02 was a Friday. */
+#define FRIDAY "[{'startTime':'1970-01-02T02:00:00Z','completionTime':'1970-01-02T02:30:00Z'}]"
+    static const struct {
+        const char *cron, *list;
+        int64_t deadline_s;
+    } rows[] = {
+        {"0 2 * * *", "[]", DAY + 2 * HOUR + 6 * HOUR},
+        {"0 2 * * *", FRIDAY, 2 * DAY + 2 * HOUR + 6 * HOUR + HOUR},
+        {"0 2 * * MON-FRI", FRIDAY, 4 * DAY + 2 * HOUR + 6 * HOUR + HOUR},
+        {"@hourly", FRIDAY, DAY + 3 * HOUR + HOUR + HOUR},
+        {"@every 20s", "[]", 12 * HOUR + 20 + 120},
+        {"@monthly", "[]", 31 * DAY + 6 * HOUR},
+        {"0 0 31 2 *", FRIDAY, 2 * DAY}, /* it stays */
+        {"nonsense", FRIDAY, 2 * DAY},
+        {"", FRIDAY, 2 * DAY},
+    };
+    dc_autojson json_t *export = make_export();
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *list = parse(rows[i].list);
+        dc_autojson json_t *schedule = json_pack("{s{ss}}", "spec", "schedule", rows[i].cron);
+
+        assert_int_equal(dc_ex_deadline(export, list, schedule), rows[i].deadline_s);
+    }
+    /* Its schedule has never existed. */
+    assert_true(dc_json_put(export, "status", parse("{'phase':'Pending'}")));
+    assert_true(dc_ex_expects_schedule(export));
+    assert_int_equal(dc_ex_known_deadline(export), 13 * HOUR);
+    set(export, "status", "sourceUID", "'of one snapshot'");
+    assert_false(dc_ex_expects_schedule(export));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(owner_references_prove_nothing),
+        cmocka_unit_test(a_plain_export_is_no_child_of_an_encrypted_one),
+        cmocka_unit_test(order_is_not_by_name),
+        cmocka_unit_test(names_its_objects),
+        cmocka_unit_test(a_partial_backup_is_no_success),
+        cmocka_unit_test(a_partial_backup_says_so),
+        cmocka_unit_test(deadlines),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

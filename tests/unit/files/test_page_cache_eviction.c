@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/files/test_page_cache_eviction.c - when pages are given back, and that no descriptor stays open. */
+#include <fcntl.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "files/page_cache_eviction.h"
+
+static unsigned advised;
+
+int __wrap_posix_fadvise(int fd, off_t from, off_t len, int advice);
+
+int __wrap_posix_fadvise(int fd, off_t from, off_t len, int advice)
+{
+    (void)from;
+    (void)len;
+    assert_true(fcntl(fd, F_GETFD) >= 0);
+    advised += advice == POSIX_FADV_DONTNEED;
+    return 0;
+}
+
+static void files_are_dropped_at_a_distance(void **state)
+{
+    static const struct {
+        uint64_t bytes;
+        unsigned files, dropped;
+    } rows[] = {{4096, 100, 0},
+                {256 * DC_KIB, 100, 100 - (PAGE_DROP_FILES - 1)},
+                {DC_MIB, 15, 0},
+                {8 * DC_MIB, 10, 8},
+                {DC_GIB, 3, 2}};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct page_drop d = {0};
+        int ends[2];
+        char byte;
+
+        assert_int_equal(pipe2(ends, O_NONBLOCK | O_CLOEXEC), 0);
+        advised = 0;
+        for (unsigned k = 0; k < rows[i].files; k++)
+            page_drop_add(&d, ends[1], rows[i].bytes);
+        assert_int_equal(advised, rows[i].dropped);
+        page_drop_done(&d);
+        assert_int_equal(close(ends[1]), 0);
+        assert_int_equal(read(ends[0], &byte, 1), 0); /* no copy of the other end is left */
+        assert_int_equal(close(ends[0]), 0);
+    }
+}
+
+static void a_large_file_is_dropped_as_it_grows(void **state)
+{
+    uint64_t dropped = 0;
+
+    (void)state;
+    advised = 0;
+    for (uint64_t used = 0; used <= 256 * DC_MIB; used += DC_MIB) {
+        page_drop_behind(STDERR_FILENO, used, &dropped);
+        assert_true(used - dropped < 64 * DC_MIB);
+        assert_true(dropped == 0 || used - dropped >= 32 * DC_MIB);
+    }
+    assert_int_equal(advised, 7);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(files_are_dropped_at_a_distance),
+        cmocka_unit_test(a_large_file_is_dropped_as_it_grows),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

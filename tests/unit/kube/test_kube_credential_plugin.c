@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+/* kube/credential_plugin.c: credentials from a program, and each way in which it may not bring them. */
+#include <setjmp.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "kube/credential_plugin.h"
+
+#define V1     "client.authentication.k8s.io/v1"
+#define ANSWER "{\"apiVersion\":\"" V1 "\",\"kind\":\"ExecCredential\",\"status\":{"
+
+/* What a kubeconfig would have: `sh -c SCRIPT`. */
+static json_t *shell(const char *script)
+{
+    return json_pack("{ss ss s[ss]}", "apiVersion", V1, "command", "sh", "args", "-c", script);
+}
+
+static int get(json_t *exec, const char *dir, struct dc_kube_config *ret, struct dc_err *err)
+{
+    dc_autojson json_t *cluster = json_pack(
+        "{ss ss ss s[{ss ss} {ss s{ss}}]}", "server", "https://s", "certificate-authority-data",
+        "Q0E=", "secret", "no", "extensions", "name", "other", "extension", "no", "name",
+        "client.authentication.k8s.io/exec", "extension", "audience", "them");
+    int rc = dc_kube_exec(dir, exec, cluster, ret, err);
+
+    json_decref(exec);
+    return rc;
+}
+
+static void a_token(void **state)
+{
+    DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(get(shell("echo '" ANSWER "\"token\":\"abc\"}}'"), ".", &c, &err), 0);
+    assert_string_equal(c.token, "abc");
+    assert_null(c.cert_pem);
+}
+
+static void a_certificate(void **state)
+{
+    DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
+    struct dc_err err = {0};
+
+    (void)state;
+    assert_int_equal(get(shell("echo '" ANSWER "\"clientCertificateData\":\"C\","
+                               "\"clientKeyData\":\"K\"}}'"),
+                         ".", &c, &err),
+                     0);
+    assert_string_equal(c.cert_pem, "C");
+    assert_string_equal(c.key_pem, "K");
+}
+
+/* What it is told: its environment, ours, and of the cluster only what is meant for it. */
+static void what_it_is_told(void **state)
+{
+    DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
+    struct dc_err err = {0};
+    json_t *exec =
+        shell("printf '" ANSWER "\"token\":\"%s|%s|%s\"}}' "
+              "\"$(echo \"$KUBERNETES_EXEC_INFO\" | tr -d '\"')\" \"$OURS\" \"$THEIRS\"");
+
+    (void)state;
+    (void)setenv("OURS", "ours", 1);
+    (void)setenv("THEIRS", "overridden", 1);
+    (void)json_object_set_new(exec, "provideClusterInfo", json_true());
+    (void)json_object_set_new(exec, "env",
+                              json_pack("[{ss ss}]", "name", "THEIRS", "value", "theirs"));
+    assert_int_equal(get(exec, ".", &c, &err), 0);
+    assert_non_null(strstr(c.token, "kind:ExecCredential"));
+    assert_non_null(strstr(c.token, "server:https://s"));
+    assert_non_null(strstr(c.token, "certificate-authority-data:Q0E="));
+    assert_non_null(strstr(c.token, "config:{audience:them}"));
+    assert_null(strstr(c.token, "secret"));
+    assert_non_null(strstr(c.token, "|ours|theirs"));
+}
+
+/* A command with a path stands beside the kubeconfig; signals are as in a shell. */
+static void beside_the_kubeconfig(void **state)
+{
+    char dir[] = "/tmp/dc-exec-XXXXXX", path[64];
+    DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
+    struct dc_err err = {0};
+    sigset_t set, old;
+
+    (void)state;
+    assert_non_null(mkdtemp(dir));
+    (void)snprintf(path, sizeof path, "%s/login", dir);
+    FILE *f = fopen(path, "w");
+    assert_true(f && fputs("#!/bin/sh\nkill -TERM $$\necho no\n", f) > 0);
+    (void)fclose(f);
+    assert_int_equal(chmod(path, 0700), 0);
+    sigemptyset(&set);
+    sigaddset(&set, SIGTERM);
+    assert_int_equal(sigprocmask(SIG_BLOCK, &set, &old), 0);
+    int rc = get(json_pack("{ss ss}", "apiVersion", V1, "command", "./login"), dir, &c, &err);
+    (void)sigprocmask(SIG_SETMASK, &old, NULL);
+    assert_int_equal(rc, -1);
+    assert_int_equal(err.kind, DC_DENIED);
+    assert_non_null(strstr(err.msg, "exec ./login: it has failed (signal 15)"));
+    (void)unlink(path);
+    (void)rmdir(dir);
+}
+
+static void what_goes_wrong(void **state)
+{
+    static const struct {
+        const char *script;
+        enum dc_err_kind kind;
+        const char *says;
+    } cases[] = {
+        {"exit 3", DC_DENIED, "exit code 3"},
+        {"true", DC_CORRUPT, "its answer"},
+        {"echo no", DC_CORRUPT, "its answer"},
+        {"echo '{}'", DC_CORRUPT, "not an ExecCredential"},
+        {"echo '" ANSWER "}}'", DC_CORRUPT, "no token"},
+        {"echo '" ANSWER "\"clientCertificateData\":\"C\"}}'", DC_CORRUPT, "both are expected"},
+        {"echo '" ANSWER "\"token\":\"t\",\"clientKeyData\":\"K\"}}'", DC_CORRUPT,
+         "both are expected"},
+        {"echo '" ANSWER "\"token\":\"t\",\"expirationTimestamp\":\"soon\"}}'", DC_CORRUPT,
+         "is not a time"},
+        {"echo '{\"apiVersion\":\"client.authentication.k8s.io/v1beta1\",\"kind\":"
+         "\"ExecCredential\",\"status\":{\"token\":\"t\"}}'",
+         DC_CORRUPT, "not an ExecCredential of " V1},
+        {"head -c 2000000 /dev/zero", DC_CORRUPT, "larger than 1 MiB"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
+        struct dc_err err = {0};
+
+        if (get(shell(cases[i].script), ".", &c, &err) != -1)
+            fail_msg("%s: taken", cases[i].script);
+        if (err.kind != cases[i].kind || !strstr(err.msg, cases[i].says))
+            fail_msg("%s: %s", cases[i].script, err.msg);
+    }
+}
+
+static void what_is_no_exec(void **state)
+{
+    DC_AUTO(dc_kube_config_done) struct dc_kube_config c = {0};
+    struct dc_err none = {0}, old = {0}, args = {0}, command = {0};
+
+    (void)state;
+    assert_int_equal(get(json_pack("{ss ss ss}", "apiVersion", V1, "command",
+                                   "no-such-program-x", "installHint", "get it at example.org"),
+                         ".", &c, &none),
+                     -1);
+    assert_int_equal(none.kind, DC_NOT_FOUND);
+    assert_non_null(strstr(none.msg, "get it at example.org"));
+    assert_int_equal(get(json_pack("{ss ss}", "apiVersion",
+                                   "client.authentication.k8s.io/v1alpha1", "command", "sh"),
+                         ".", &c, &old),
+                     -1);
+    assert_int_equal(old.kind, DC_BAD_INPUT);
+    assert_int_equal(
+        get(json_pack("{ss ss s[i]}", "apiVersion", V1, "command", "sh", "args", 1), ".", &c,
+            &args),
+        -1);
+    assert_non_null(strstr(args.msg, "args must be texts"));
+    assert_int_equal(get(json_pack("{ss}", "apiVersion", V1), ".", &c, &command), -1);
+    assert_non_null(strstr(command.msg, "a command"));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_token),         cmocka_unit_test(a_certificate),
+        cmocka_unit_test(what_it_is_told), cmocka_unit_test(beside_the_kubeconfig),
+        cmocka_unit_test(what_goes_wrong), cmocka_unit_test(what_is_no_exec),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_kube_json_compression.c - a text with codes for its keys and common values is shorter, and comes back as it was. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "kube/json_compression.h"
+
+static const struct dc_kube_own_values own = {{"disk", "7c9d0a9e", ""}};
+
+/* The shortened text. */
+static char *round_trip(struct dc_kube_text_codes *c, const char *text)
+{
+    char *coded = strdup(text);
+
+    assert_non_null(coded);
+    dc_kube_text_encode(c, &own, coded);
+    dc_autofree char *back = dc_kube_text_decode(c, &own, coded);
+    assert_string_equal(back, text);
+    return coded;
+}
+
+static void keys_and_values_without_digits_go(void **state)
+{
+    DC_AUTO(dc_kube_text_codes_done) struct dc_kube_text_codes c = {0};
+    dc_autofree char *coded =
+        round_trip(&c, "{\"metadata\":{\"name\":\"name\",\"list\":[1,\"name\",\"v1\"]}}");
+
+    (void)state;
+    assert_string_equal(coded, "{\1\200{\1\201\1\202,\1\203[1,\1\202,\"v1\"]}}");
+}
+
+static void own_values_go_where_they_are_whole(void **state)
+{
+    DC_AUTO(dc_kube_text_codes_done) struct dc_kube_text_codes c = {0};
+    dc_autofree char *coded =
+        round_trip(&c, "{\"disk\":[\"disk\",\"7c9d0a9e\",\"7c9d\",\"7c9d0a9e-1\",\"\"]}");
+
+    (void)state;
+    assert_string_equal(coded, "{\1\200[\"\21\",\"\22\",\"7c9d\",\"7c9d0a9e-1\",\1\201]}");
+}
+
+static void values_leave_codes_for_keys(void **state)
+{
+    DC_AUTO(dc_kube_text_codes_done) struct dc_kube_text_codes c = {0};
+    char text[64];
+
+    (void)state;
+    for (int i = 0; i < 26 * 26; i++) {
+        (void)snprintf(text, sizeof text, "[\"value-%c%c\",\"Value-%c%c\"]", 'a' + i / 26,
+                       'a' + i % 26, 'a' + i / 26, 'a' + i % 26);
+        free(round_trip(&c, text));
+    }
+    dc_autofree char *coded = round_trip(&c, "{\"late\":[\"value-aa\",\"value-zz\"]}");
+    assert_string_equal(coded, "{\3\200[\1\200,\"value-zz\"]}");
+}
+
+static void quotes_and_colons_in_strings_are_text(void **state)
+{
+    DC_AUTO(dc_kube_text_codes_done) struct dc_kube_text_codes c = {0};
+    dc_autofree char *coded = round_trip(
+        &c,
+        "{\"\":\"\\\\\",\"a\\\":\":\"{\\\"inner\\\":1}\",\"größe\":\"\\u0001:é\",\"z\":\":\"}");
+
+    (void)state;
+    assert_non_null(strstr(coded, "inner"));
+    assert_null(strstr(coded, "größe"));
+}
+
+static void more_keys_than_codes(void **state)
+{
+    DC_AUTO(dc_kube_text_codes_done) struct dc_kube_text_codes c = {0};
+    char text[64];
+
+    (void)state;
+    for (int i = 0; i < 2000; i++) {
+        (void)snprintf(text, sizeof text, "{\"always\":1,\"key-%d\":2}", i);
+        dc_autofree char *coded = round_trip(&c, text);
+        assert_null(strstr(coded, "always"));
+        assert_int_equal(strstr(coded, "key-") != NULL, i >= 767);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(keys_and_values_without_digits_go),
+        cmocka_unit_test(own_values_go_where_they_are_whole),
+        cmocka_unit_test(values_leave_codes_for_keys),
+        cmocka_unit_test(quotes_and_colons_in_strings_are_text),
+        cmocka_unit_test(more_keys_than_codes),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

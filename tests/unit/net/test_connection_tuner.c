@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/net/test_connection_tuner.c - the number of connections, on calculated networks. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "net/connection_tuner.h"
+
+enum { LOOK_MS = 200 };
+#define MB   1000000ull
+#define PART (512 * DC_KIB)
+
+struct network {
+    uint64_t each, all; /* bytes a second: of a connection, and of the link */
+    uint64_t wait_ms;   /* for the first byte of a part */
+    bool is_held_back;
+};
+
+struct run {
+    struct dc_width width;
+    uint64_t now_ms, bytes;
+    unsigned widest, trials;
+};
+
+static void run_for(struct run *r, const struct network *n, unsigned most, unsigned seconds)
+{
+    for (unsigned i = 0; i < seconds * 1000 / LOOK_MS; i++) {
+        const unsigned connections = r->width.connections;
+        const uint64_t in_parts = PART * 1000 / (n->wait_ms + PART * 1000 / n->each);
+        const uint64_t rate =
+            DC_MIN(connections == 1 ? n->each : connections * in_parts, n->all);
+        const uint64_t before = r->bytes;
+        const bool was_trial = r->width.is_trial;
+
+        r->bytes += rate * LOOK_MS / 1000;
+        r->now_ms += LOOK_MS;
+        const struct dc_width_look look = {.now_ms = r->now_ms,
+                                           .rate = rate,
+                                           .parts = (unsigned)(r->bytes / PART - before / PART),
+                                           .is_held_back = n->is_held_back};
+        dc_width_judge(&r->width, &look, most);
+        r->widest = DC_MAX(r->widest, r->width.connections);
+        r->trials += r->width.is_trial && !was_trial;
+    }
+}
+
+static void settles_where_more_bring_nothing(void **state)
+{
+    static const struct {
+        struct network network;
+        unsigned most, settled, widest;
+    } rows[] = {
+        {{5 * MB, 1000 * MB, 30, false}, 32, 32, 32},
+        {{5 * MB, 1000 * MB, 30, false}, 12, 12, 12},
+        {{5 * MB, 1000 * MB, 30, false}, 1, 1, 1},
+        {{5 * MB, 30 * MB, 30, false}, 32, 8, 16},
+        /* Eight parts bring less than the stream here, and 32 bring more. */
+        {{100 * MB, 1000 * MB, 100, false}, 32, 32, 32},
+        {{100 * MB, 1000 * MB, 100, false}, 8, 1, 8},
+        {{12 * MB, 12 * MB, 30, false}, 32, 1, 16},  /* the link is the limit */
+        {{5 * MB, 1000 * MB, 30, true}, 32, 1, 1},   /* the disk is */
+        {{900 * MB, 2000 * MB, 1, false}, 32, 1, 1}, /* nothing is */
+        {{2000, 1000 * MB, 30, false}, 32, 1, 1},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct run r = {.width.connections = 1};
+
+        run_for(&r, &rows[i].network, rows[i].most, 5);
+        if (r.width.is_trial || r.width.connections != rows[i].settled ||
+            r.widest != rows[i].widest)
+            fail_msg("row %zu: %u connections, and %u at most", i, r.width.connections,
+                     r.widest);
+    }
+}
+
+static void trials_that_do_not_pay_become_rare(void **state)
+{
+    const struct network link = {12 * MB, 12 * MB, 30, false};
+    const struct network throttled = {5 * MB, 1000 * MB, 30, false};
+    struct run r = {.width.connections = 1};
+
+    (void)state;
+    run_for(&r, &link, 32, 3600);
+    assert_in_range(r.trials, 8, 11);
+    run_for(&r, &throttled, 32, 1000);
+    assert_int_equal(r.width.connections, 32);
+}
+
+static void follows_refusals_and_its_share(void **state)
+{
+    const struct network throttled = {5 * MB, 1000 * MB, 30, false};
+    struct run r = {.width.connections = 1};
+
+    (void)state;
+    run_for(&r, &throttled, 32, 2);
+    dc_width_shrink(&r.width, r.now_ms);
+    run_for(&r, &throttled, 32, 10);
+    assert_int_equal(r.width.connections, 16);
+    run_for(&r, &throttled, 32, 30);
+    assert_int_equal(r.width.connections, 32);
+
+    run_for(&r, &throttled, 3, 1);
+    assert_int_equal(r.width.connections, 3);
+    run_for(&r, &throttled, 32, 30);
+    assert_int_equal(r.width.connections, 32);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(settles_where_more_bring_nothing),
+        cmocka_unit_test(trials_that_do_not_pay_become_rare),
+        cmocka_unit_test(follows_refusals_and_its_share),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

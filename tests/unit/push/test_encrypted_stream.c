@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+/* Parts of an encrypted file that are only measured, and encrypted again for each try. */
+#include <fcntl.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "lib/tool.h"
+#include "push/encrypted_stream.h"
+
+#define DISK_BYTES (2 * DC_PACKING_PIECE + 1000)
+#define PARTS_MAX  32
+
+struct fixture {
+    char path[32];
+    struct dc_disk_file disk;
+    struct dc_sealed_file sealed;
+    struct dc_part *parts[PARTS_MAX];
+    unsigned n_parts;
+    size_t part_bytes;
+    char file[2 * DISK_BYTES]; /* as it was measured */
+};
+
+static bool never_stops(void *arg, struct dc_err *err)
+{
+    (void)arg;
+    (void)err;
+    return false;
+}
+
+/* As the reader of parts does it. part_bytes 0: the first part ends where a chunk does. */
+static struct fixture *measure(size_t part_bytes)
+{
+    const struct dc_export_watch watch = {.stopped = never_stops};
+    struct fixture *f = calloc(1, sizeof *f);
+    struct dc_age_identity id = {.secret = {9}, .name = "age1aaaaaaaa"};
+    struct dc_err err = {0};
+    size_t got = 1, len = 0;
+
+    (void)snprintf(f->path, sizeof f->path, "/tmp/decant-sealed-XXXXXX");
+    assert_int_equal(close(mkstemp(f->path)), 0);
+    for (size_t i = 0; i < DISK_BYTES; i += 1000)
+        assert_int_equal(dc_age_random(f->file + i, 1000, &err), 0);
+    t_write_file(f->path, f->file, DISK_BYTES);
+    assert_int_equal(dc_age_x25519(id.secret, NULL, id.recipient, &err), 0);
+    assert_int_equal(
+        dc_disk_file_open(f->path, DC_EXPORT_ZSTD, DC_PUSH_DISK, &watch, &f->disk, &err), 0);
+    assert_int_equal(dc_sealed_file_init(&f->sealed, &id, &err), 0);
+    f->part_bytes = part_bytes ? part_bytes : f->sealed.payload.start + DC_AGE_SEALED;
+    const struct dc_part_file plain = {
+        .read = dc_disk_file_read, .arg = &f->disk, .place = dc_disk_file_place};
+    const struct dc_part_file file = dc_sealed_file_wrap(&f->sealed, &plain, f->part_bytes);
+    while (got > 0) {
+        struct dc_part *p = f->parts[f->n_parts++] = calloc(1, sizeof *p + file.notes_bytes);
+
+        p->place = file.place(file.arg);
+        file.begin_notes(file.arg, p->data);
+        for (; p->len < f->part_bytes && got > 0; p->len += got, len += got)
+            assert_int_equal(
+                file.read(file.arg, &watch, f->file + len, f->part_bytes - p->len, &got, &err),
+                0);
+    }
+    return f;
+}
+
+static void finish(struct fixture *f)
+{
+    for (unsigned i = 0; i < f->n_parts; i++)
+        free(f->parts[i]);
+    dc_sealed_file_done(&f->sealed);
+    dc_disk_file_close(&f->disk);
+    (void)unlink(f->path);
+    free(f);
+}
+
+/* The last part first. Whatever comes is what was measured. Returns how many parts have failed. */
+static unsigned read_again(struct fixture *f)
+{
+    DC_AUTO(dc_rereading_done) struct dc_rereading plain = {.file = &f->disk};
+    DC_AUTO(dc_resealing_done) struct dc_resealing r = {.file = &f->sealed, .plain = &plain};
+    unsigned failed = 0;
+    char bytes[5000];
+
+    for (unsigned i = f->n_parts; i-- > 0;) {
+        const struct dc_part *p = f->parts[i];
+        struct dc_err err = {0};
+        size_t got;
+
+        for (size_t at = 0; at < p->len && dc_resealing_read(&r, p, at, bytes,
+                                                             DC_MIN(sizeof bytes, p->len - at),
+                                                             &got, &err) == 0;
+             at += got)
+            assert_true(got > 0 && memcmp(bytes, f->file + i * f->part_bytes + at, got) == 0);
+        assert_true(err.kind == DC_OK || err.kind == DC_CHANGED);
+        failed += err.kind == DC_CHANGED;
+    }
+    return failed;
+}
+
+static void no_other_bytes_leave_under_the_same_nonce(void **state)
+{
+    static const size_t sizes[] = {0, 100000, 4 * DC_AGE_SEALED, 2 * DISK_BYTES};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(sizes); i++) {
+        struct fixture *f = measure(sizes[i]);
+        dc_autoclose int fd = open(f->path, O_WRONLY | O_CLOEXEC);
+
+        assert_int_equal(read_again(f), 0);
+        assert_int_equal(pwrite(fd, "written meanwhile", 17, DC_PACKING_PIECE + 70000), 17);
+        assert_true(read_again(f) > 0);
+        finish(f);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(no_other_bytes_leave_under_the_same_nonce)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_restores_initial_status.c - what a new restore is to do, and what is refused. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "restores/objects.h"
+#include "restores/restores.h"
+#include "runtime/names.h"
+
+#define VOLUME(claim)                                                                  \
+    "{\"claimName\":\"" claim "\",\"volumeSnapshotName\":\"vs-" claim "\",\"claim\":{" \
+    "\"spec\":{\"storageClassName\":\"old\"}}}"
+#define SNAPSHOT(source, volumes, workload) \
+    "{\"spec\":{\"source\":{" source        \
+    "}},\"status\":{\"readyToUse\":true,\"volumes\":[" volumes "]" workload "}}"
+#define SET "\"kind\":\"StatefulSet\",\"name\":\"db\""
+#define OF_SET                                                                             \
+    SNAPSHOT(                                                                              \
+        SET, VOLUME("data-db-0") "," VOLUME("logs"),                                       \
+        ",\"workload\":{\"metadata\":{\"name\":\"db\"},\"spec\":{\"replicas\":3,"          \
+        "\"volumeClaimTemplates\":[{\"metadata\":{\"name\":\"data\"}}],\"template\":{"     \
+        "\"spec\":{\"volumes\":[{\"name\":\"l\",\"persistentVolumeClaim\":{\"claimName\":" \
+        "\"logs\"}}]}}}}")
+#define OF_CLAIMS                                                  \
+    SNAPSHOT("\"kind\":\"PersistentVolumeClaim\",\"selector\":{}", \
+             VOLUME("a") "," VOLUME("b"), "")
+#define RUNS        "{\"spec\":{\"replicas\":2}}"
+#define STOPPED     "{\"spec\":{\"replicas\":0}}"
+#define CLAIM(name) "[{\"metadata\":{\"name\":\"" name "\"}}]"
+#define POD                                                                   \
+    "[{\"metadata\":{\"name\":\"p\"},\"spec\":{\"volumes\":[{\"name\":\"v\"," \
+    "\"persistentVolumeClaim\":{\"claimName\":\"a\"}}]},\"status\":{\"phase\":\"Running\"}}]"
+
+static json_t *parse(const char *text)
+{
+    struct dc_err err = {0};
+    json_t *j = NULL;
+
+    if (text)
+        assert_int_equal(dc_json_parse(text, strlen(text), &j, &err), 0);
+    return j;
+}
+
+struct row {
+    const char *target, *more, *snapshot, *workload, *claims, *pods, *other;
+    const char *expected; /* names of claims, or the reason */
+};
+
+static json_t *begin(const struct row *r, struct dc_ws_refusal *refusal)
+{
+    dc_autojson json_t *restore =
+        json_pack("{s{ss} s{so ss}}", "metadata", "uid", "u", "spec", "target",
+                  parse(r->target), "snapshotName", "monday");
+    dc_autojson json_t *more = parse(r->more), *snapshot = parse(r->snapshot);
+    dc_autojson json_t *workload = parse(r->workload), *pods = parse(r->pods ? r->pods : "[]");
+    dc_autojson json_t *claims = parse(r->claims ? r->claims : "[]");
+    dc_autojson json_t *others = parse(r->other);
+    const struct dc_wr_findings f = {.snapshot = snapshot,
+                                     .workload = workload,
+                                     .claims = claims,
+                                     .pods = pods,
+                                     .restores = others};
+
+    if (more)
+        assert_int_equal(json_object_update(json_object_get(restore, "spec"), more), 0);
+    return dc_wr_begin(restore, &f, "2026-01-31T12:00:00Z", refusal);
+}
+
+static void names_and_refusals(void **state)
+{
+#define COPY       "{\"kind\":\"StatefulSet\",\"name\":\"copy\"}"
+#define PVC(name)  "{\"kind\":\"PersistentVolumeClaim\",\"name\":\"" name "\"}"
+#define ALL_CLAIMS "\"kind\":\"PersistentVolumeClaim\""
+#define AT_WORK    "\"phase\":\"InProgress\""
+#define FAILED     "\"phase\":\"Failed\""
+#define OTHER(target, status, claim)                                                        \
+    "[{\"metadata\":{\"uid\":\"o\"},\"spec\":{\"target\":{" target "}},\"status\":{" status \
+    ",\"volumes\":[{\"claimName\":\"" claim "\"}]}}]"
+    static const struct row rows[] = {
+        {"{" SET "}", NULL, OF_SET, STOPPED, CLAIM("data-db-0"), NULL, NULL, "data-db-0 logs "},
+        {"{" SET "}", NULL, OF_SET, NULL, NULL, NULL, NULL, "data-db-0 logs "},
+        {"{" SET "}", "{\"targetReadinessPolicy\":\"StopTarget\"}", OF_SET, RUNS, NULL, NULL,
+         NULL, "data-db-0 logs "},
+        {COPY, NULL, OF_SET, NULL, NULL, NULL, NULL, "data-copy-0 copy-logs "},
+        {PVC("a"), NULL, OF_CLAIMS, NULL, CLAIM("a"), NULL, NULL, "a "},
+        {"{\"kind\":\"PersistentVolumeClaim\"}", NULL, OF_CLAIMS, NULL, NULL, NULL, NULL,
+         "a b "},
+        {PVC("new"), NULL, SNAPSHOT(SET, VOLUME("a"), ""), NULL, NULL, NULL, NULL, "new "},
+        {"{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL, OTHER(SET, FAILED, "logs"),
+         "data-db-0 logs "},
+        {"{" ALL_CLAIMS "}", NULL, OF_CLAIMS, NULL, NULL, NULL, OTHER(ALL_CLAIMS, AT_WORK, "c"),
+         "a b "},
+        /* Refused. */
+        {"{" SET "}", NULL, NULL, NULL, NULL, NULL, NULL, "SnapshotNotFound"},
+        {"{" SET "}", NULL, "{\"status\":{}}", NULL, NULL, NULL, NULL, "SnapshotNotReady"},
+        {"{\"kind\":\"Deployment\",\"name\":\"db\"}", NULL, OF_SET, NULL, NULL, NULL, NULL,
+         "WrongKind"},
+        {"{" SET "}", NULL, OF_SET, RUNS, NULL, NULL, NULL, "TargetRuns"},
+        {COPY, NULL, OF_SET, STOPPED, NULL, NULL, NULL, "TargetExists"},
+        {COPY, NULL, OF_SET, NULL, CLAIM("data-copy-0"), NULL, NULL, "ClaimExists"},
+        {"{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL, OTHER(SET, AT_WORK, "z"),
+         "RestoreInProgress"},
+        {"{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL,
+         OTHER("\"apiGroup\":\"apps\"," SET, AT_WORK, "z"), "RestoreInProgress"},
+        {"{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL, OTHER(ALL_CLAIMS, AT_WORK, "logs"),
+         "RestoreInProgress"},
+        {"{" SET "}", NULL, OF_SET, STOPPED, NULL, NULL,
+         OTHER(SET, FAILED ",\"stopped\":true", "logs"), "RestoreInProgress"},
+        {PVC("c"), NULL, OF_CLAIMS, NULL, NULL, NULL, NULL, "ClaimNotInSnapshot"},
+        {PVC("a"), NULL, OF_CLAIMS, NULL, CLAIM("a"), POD, NULL, "TargetRuns"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autobuf struct dc_buf names = DC_BUF(1024);
+        struct dc_ws_refusal refusal;
+        dc_autojson json_t *status = begin(&rows[i], &refusal);
+        const json_t *volume;
+        size_t j;
+
+        json_array_foreach (json_object_get(status, "volumes"), j, volume)
+            dc_buf_addf(&names, "%s ", dc_json_text_or_empty(volume, "claimName"));
+        assert_string_equal(status ? names.data : refusal.reason, rows[i].expected);
+    }
+}
+
+/* Under another name, on another class, and not running. */
+static void what_becomes_of_the_workload(void **state)
+{
+    static const struct row row = {
+        COPY, "{\"storageClassName\":\"new\"}", OF_SET, NULL, NULL, NULL, NULL, NULL};
+    struct dc_ws_refusal refusal;
+    dc_autojson json_t *status = begin(&row, &refusal);
+    const json_t *volume = json_array_get(json_object_get(status, "volumes"), 0);
+    const json_t *pod_volume =
+        json_array_get(dc_json_at(status, "workload.spec.template.spec.volumes"), 0);
+
+    (void)state;
+    assert_string_equal(dc_json_text_or_empty(volume, "claim.spec.storageClassName"), "new");
+    assert_string_equal(dc_json_text_or_empty(volume, "copyName"), "restore-u-0");
+    assert_string_equal(dc_json_text_or_empty(status, "workload.metadata.name"), "copy");
+    assert_int_equal(dc_json_int(status, "workload.spec.replicas"), 0);
+    assert_string_equal(dc_json_text_or_empty(pod_volume, "persistentVolumeClaim.claimName"),
+                        "copy-logs");
+}
+
+/* Each beside its original, or beside another claim of its pod; the claims of one pod together. */
+static void where_the_volumes_go(void **state)
+{
+    static const struct row row = {
+        .target = COPY,
+        .snapshot = SNAPSHOT(SET,
+                             VOLUME("data-db-0") "," VOLUME("data-db-1") "," VOLUME(
+                                 "wal-db-1") "," VOLUME("shared-7"),
+                             ",\"workload\":{\"metadata\":{},\"spec\":{"
+                             "\"volumeClaimTemplates\":[{\"metadata\":{\"name\":\"data\"}},"
+                             "{\"metadata\":{\"name\":\"wal\"}}]}}"),
+        .claims = "[{\"metadata\":{\"name\":\"wal-db-1\"},\"status\":{\"phase\":\"Bound\"}}]"};
+    static const char *const expected[][2] = {
+        {"u/0", NULL}, {"u/1", "wal-db-1"}, {"u/1", "wal-db-1"}, {"u/0", NULL}};
+    dc_autojson json_t *restore = parse("{\"metadata\":{\"uid\":\"u\"}}");
+    struct dc_ws_refusal refusal;
+    dc_autojson json_t *status = begin(&row, &refusal);
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(expected); i++) {
+        dc_autojson json_t *copy =
+            dc_wr_copy_make(restore, json_array_get(json_object_get(status, "volumes"), i));
+
+        assert_string_equal(dc_json_annotation(copy, DC_NOTE_PLACEMENT), expected[i][0]);
+        if (expected[i][1])
+            assert_string_equal(dc_json_annotation(copy, DC_NOTE_NEAR_CLAIM), expected[i][1]);
+        else
+            assert_null(dc_json_annotation(copy, DC_NOTE_NEAR_CLAIM));
+    }
+}
+
+/* Nobody is to prune it, fill it, or take it for the state of the machine that it was copied from. */
+static void a_copy_keeps_nothing_that_steers_it(void **state)
+{
+    static const struct row row = {
+        .target = PVC("mine"),
+        .snapshot = SNAPSHOT(
+            ALL_CLAIMS,
+            "{\"claimName\":\"image\",\"claim\":{\"spec\":{},\"metadata\":{\"labels\":{\"app\":"
+            "\"db\","
+            "\"cdi.kubevirt.io/dataImportCron\":\"debian\",\"populator.cdi.kubevirt.io/"
+            "upload-target\":\"true\","
+            "\"applyset.kubernetes.io/"
+            "part-of\":\"s\",\"persistent-state-for\":\"vm1\"},\"annotations\":{\"note\":\"n\","
+            "\"k8s.io/CloneRequest\":\"a/b\",\"cdi.kubevirt.io/"
+            "storage.populatedFor\":\"image\"}}}}",
+            "")};
+    dc_autojson json_t *expected =
+        parse("{\"labels\":{\"app\":\"db\"},\"annotations\":{\"note\":\"n\"}}");
+    struct dc_ws_refusal refusal;
+    dc_autojson json_t *status = begin(&row, &refusal);
+
+    (void)state;
+    assert_true(json_equal(
+        dc_json_at(json_array_get(json_object_get(status, "volumes"), 0), "claim.metadata"),
+        expected));
+}
+
+#define MACHINE "\"apiGroup\":\"kubevirt.io\",\"kind\":\"VirtualMachine\",\"name\":"
+#define RUNNING_MACHINE \
+    "{\"kind\":\"VirtualMachine\",\"spec\":{\"runStrategy\":\"%s\"},\"status\":{%s}}"
+#define OF_MACHINE                                                                            \
+    "{\"spec\":{\"source\":{" MACHINE                                                         \
+    "\"vm1\"}},\"status\":{\"readyToUse\":true,\"volumes\":["                                 \
+    "{\"claimName\":\"root\",\"volumeSnapshotName\":\"vs\",\"claim\":{\"metadata\":{"         \
+    "\"labels\":{\"persistent-state-for\":\"vm1\"},\"annotations\":{"                         \
+    "\"cdi.kubevirt.io/storage.populatedFor\":\"root\"}},\"spec\":{}}}],\"workload\":{"       \
+    "\"kind\":\"VirtualMachine\",\"metadata\":{\"name\":\"vm1\"},\"spec\":{\"running\":true," \
+    "\"dataVolumeTemplates\":[{\"metadata\":{\"name\":\"root\"}}],\"template\":{\"spec\":{"   \
+    "\"domain\":{\"devices\":{\"interfaces\":[{\"name\":\"default\",\"macAddress\":\"m\"}]}," \
+    "\"firmware\":{\"uuid\":\"1\"}},\"volumes\":[{\"name\":\"r\",\"dataVolume\":{\"name\":"   \
+    "\"root\"}},{\"name\":\"d\",\"memoryDump\":{\"claimName\":\"dump\"}}]}}}}}}"
+
+/* With all names of the copy, off, and with nothing that only one machine can have. */
+static void a_copy_of_a_machine(void **state)
+{
+    static const struct row row = {
+        "{" MACHINE "\"copy\"}", NULL, OF_MACHINE, NULL, NULL, NULL, NULL, NULL};
+    struct dc_ws_refusal refusal;
+    dc_autojson json_t *status = begin(&row, &refusal);
+    dc_autojson json_t *expected = parse(
+        "{\"kind\":\"VirtualMachine\",\"metadata\":{\"name\":\"copy\"},\"spec\":{\"running\":"
+        "false,\"dataVolumeTemplates\":[{\"metadata\":{\"name\":\"copy-root\"}}],\"template\":{"
+        "\"spec\":{\"domain\":{\"devices\":{\"interfaces\":[{\"name\":\"default\"}]},"
+        "\"firmware\":"
+        "{}},\"volumes\":[{\"name\":\"r\",\"dataVolume\":{\"name\":\"copy-root\"}}]}}}}");
+    dc_autojson json_t *claim =
+        parse("{\"metadata\":{\"labels\":{\"persistent-state-for\":\"copy\"},\"annotations\":{"
+              "\"cdi.kubevirt.io/storage.populatedFor\":\"copy-root\"}},\"spec\":{}}");
+    const json_t *volume = json_array_get(json_object_get(status, "volumes"), 0);
+
+    (void)state;
+    assert_true(json_equal(json_object_get(status, "workload"), expected));
+    assert_true(json_equal(json_object_get(volume, "claim"), claim));
+    assert_int_equal(dc_json_int(status, "replicas"), 0);
+}
+
+static void whether_a_machine_runs(void **state)
+{
+    static const struct {
+        const char *strategy, *status, *policy, *expected; /* run strategy, or the reason */
+    } rows[] = {
+        {"Halted", "", "FailImmediate", "Halted"},
+        {"Always", "", "FailImmediate", "TargetRuns"},
+        {"Manual", "", "FailImmediate", "Manual"},
+        {"Manual", "\"created\":true", "FailImmediate", "TargetRuns"},
+        {"Always", "\"created\":true", "StopTarget", "Always"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autofree char *machine =
+            dc_asprintf(RUNNING_MACHINE, rows[i].strategy, rows[i].status);
+        dc_autofree char *policy =
+            dc_asprintf("{\"targetReadinessPolicy\":\"%s\"}", rows[i].policy);
+        const struct row row = {
+            "{" MACHINE "\"vm1\"}", policy, OF_MACHINE, machine, NULL, NULL, NULL, NULL};
+        struct dc_ws_refusal refusal;
+        dc_autojson json_t *status = begin(&row, &refusal);
+
+        assert_string_equal(status ? dc_json_text_or_empty(status, "runStrategy")
+                                   : refusal.reason,
+                            rows[i].expected);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_copy_of_a_machine),
+        cmocka_unit_test(whether_a_machine_runs),
+        cmocka_unit_test(where_the_volumes_go),
+        cmocka_unit_test(a_copy_keeps_nothing_that_steers_it),
+        cmocka_unit_test(names_and_refusals),
+        cmocka_unit_test(what_becomes_of_the_workload),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

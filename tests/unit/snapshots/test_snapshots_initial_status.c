@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_snapshots_initial_status.c - what a new snapshot takes and records, and what is refused. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "snapshots/initial_status.h"
+
+#define NOW "2026-01-31T12:00:00Z"
+#define CLAIM(name, phase)                                                                     \
+    "{\"metadata\":{\"name\":\"" name "\",\"uid\":\"c\",\"labels\":{\"l\":\"1\",\"protection." \
+    "decant.dev/group-x\":\"true\"},\"annotations\""                                           \
+    ":{\"pv.kubernetes.io/bind-completed\":\"yes\",\"mine\":\"2\"}},\"spec\":{\"volumeName\":" \
+    "\"pv\",\"dataSourceRef\":{\"kind\":\"Import\"},\"storageClassName\":\"fast\"},"           \
+    "\"status\":"                                                                              \
+    "{\"phase\":\"" phase "\"}}"
+#define CLASS(name, driver, more) \
+    "{\"metadata\":{\"name\":\"" name "\"" more "},\"driver\":\"" driver "\"}"
+#define DEFAULT \
+    ",\"annotations\":{\"snapshot.storage.kubernetes.io/is-default-class\":\"true\"}"
+#define POD(name)                                                                   \
+    "{\"metadata\":{\"name\":\"" name "\"},\"spec\":{\"volumes\":[{\"name\":\"v\"," \
+    "\"persistentVolumeClaim\":{\"claimName\":\"a\"}}]},\"status\":{\"phase\":\"Running\"}}"
+
+static json_t *parse(const char *text)
+{
+    struct dc_err err = {0};
+    json_t *j = NULL;
+
+    assert_int_equal(dc_json_parse(text, strlen(text), &j, &err), 0);
+    return j;
+}
+
+/* Of the claims in `named`, on volumes of the driver d, but b on one without a driver. */
+static json_t *begin(const char *named, const char *claims, const char *classes,
+                     const char *pods, struct dc_ws_refusal *refusal)
+{
+    dc_autojson json_t *snapshot =
+        parse("{\"metadata\":{\"name\":\"s\",\"uid\":\"u\"},\"spec\":"
+              "{\"source\":{\"kind\":\"Deployment\",\"name\":\"web\"}}}");
+    dc_autojson json_t *workload = parse(
+        "{\"apiVersion\":\"apps/v1\",\"kind\":\"Deployment\",\"metadata\":{\"name\":\"web\","
+        "\"uid\":\"w\",\"annotations\":{\"kubectl.kubernetes.io/last-applied-configuration\":"
+        "\"{}\"}},\"spec\":{\"replicas\":2},\"status\":{}}");
+    dc_autojson json_t *all = parse(claims), *of_driver = parse(classes), *users = parse(pods);
+    dc_autojson json_t *volumes =
+        parse("{\"a\":{\"spec\":{\"csi\":{\"driver\":\"d\"}}},\"b\":{\"spec\":{}}}");
+    const struct dc_ws_findings findings = {workload,  all,  users, volumes,
+                                            of_driver, NULL, NULL,  NULL};
+    struct dc_ws_volumes found = {parse(named), json_array()};
+    json_t *status = dc_ws_begin(snapshot, &found, &findings, NOW, refusal);
+
+    dc_ws_volumes_done(&found);
+    return status;
+}
+
+static void refusals_say_what_to_do(void **state)
+{
+    static const struct {
+        const char *named, *claims, *classes, *reason, *text;
+    } rows[] = {
+        {"[]", "[]", "[]", "NoVolumes", "Deployment web has no PVCs"},
+        {"[\"a\"]", "[]", "[]", "ClaimNotFound", "PVC a does not exist"},
+        {"[\"a\"]", "[" CLAIM("a", "Pending") "]", "[]", "ClaimNotReady", "when it is Bound"},
+        {"[\"a\"]", "[" CLAIM("a", "Bound") "]", "[" CLASS("x", "other", "") "]", "NoVolumes",
+         "no VolumeSnapshotClass for the driver d"},
+        {"[\"b\"]", "[" CLAIM("b", "Bound") "]", "[" CLASS("x", "d", "") "]", "NoVolumes",
+         "no CSI driver"},
+        {"[\"a\"]", "[" CLAIM("a", "Bound") "]",
+         "[" CLASS("x", "d", "") "," CLASS("y", "d", "") "]", "SeveralSnapshotClasses",
+         "has 2 VolumeSnapshotClasses"},
+        {"[\"a\"]", "[" CLAIM("a", "Bound") "]",
+         "[" CLASS("x", "d", DEFAULT) "," CLASS("y", "d", DEFAULT) "]",
+         "SeveralSnapshotClasses", "has 2 VolumeSnapshotClasses"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct dc_ws_refusal refusal;
+
+        assert_null(begin(rows[i].named, rows[i].claims, rows[i].classes, "[]", &refusal));
+        assert_string_equal(refusal.reason, rows[i].reason);
+        assert_non_null(strstr(refusal.message, rows[i].text));
+    }
+}
+
+static void too_many_are_refused(void **state)
+{
+    dc_autojson json_t *names = json_array();
+    struct dc_ws_refusal refusal;
+
+    (void)state;
+    for (int i = 0; i <= DC_WS_VOLUMES; i++)
+        assert_int_equal(json_array_append_new(names, json_sprintf("c%d", i)), 0);
+    dc_autofree char *text = dc_json_text(names);
+    assert_null(begin(text, "[]", "[]", "[]", &refusal));
+    assert_string_equal(refusal.reason, "TooManyVolumes");
+}
+
+/* The default class among several; one volume that cannot be taken; a pod that runs. */
+static void the_record_is_complete(void **state)
+{
+    struct dc_ws_refusal refusal;
+    dc_autojson json_t *status =
+        begin("[\"a\",\"b\"]", "[" CLAIM("a", "Bound") "," CLAIM("b", "Bound") "]",
+              "[" CLASS("x", "d", "") "," CLASS("y", "d", DEFAULT) "]", "[" POD("web-1") "]",
+              &refusal);
+    dc_autojson json_t *expected = parse(
+        "{\"phase\":\"InProgress\",\"readyToUse\":false,\"startTime\":\"" NOW "\","
+        "\"volumeGroupSnapshot\":{\"used\":false,\"reason\":\"OneVolume\",\"message\":"
+        "\"there is only one volume\"},"
+        "\"volumes\":[{\"claimName\":\"a\",\"volumeSnapshotName\":\"workloadsnapshot-u-a\","
+        "\"volumeSnapshotClassName\":\"y\",\"readyToUse\":false,\"claim\":{\"metadata\":"
+        "{\"labels\":{\"l\":\"1\"},\"annotations\":{\"mine\":\"2\"}},\"spec\":"
+        "{\"dataSourceRef\":{\"kind\":\"Import\"},"
+        "\"storageClassName\":\"fast\"}}}],\"sourceUID\":\"w\",\"workload\":{\"apiVersion\":"
+        "\"apps/v1\",\"kind\":\"Deployment\",\"metadata\":{\"name\":\"web\"},\"spec\":"
+        "{\"replicas\":2}}}");
+    dc_autojson json_t *indications = NULL, *excluded = NULL;
+
+    (void)state;
+    assert_non_null(status);
+    indications = json_incref(json_object_get(status, "sourceIndications"));
+    excluded = json_incref(json_object_get(status, "excludedVolumes"));
+    (void)json_object_del(status, "sourceIndications");
+    (void)json_object_del(status, "excludedVolumes");
+    assert_true(json_equal(status, expected));
+    assert_int_equal(json_array_size(excluded), 1);
+    assert_non_null(dc_json_find(excluded, "reason", "NoCSIDriver"));
+    assert_int_equal(json_array_size(indications), 2);
+    assert_non_null(strstr(
+        dc_json_text_or_empty(dc_json_find(indications, "indication", "Online"), "message"),
+        "web-1 uses the volumes"));
+    assert_non_null(dc_json_find(indications, "indication", "PartialSnapshot"));
+}
+
+/* What is said of a virtual machine, and whether its guest agent is asked to freeze it. */
+static void how_a_machine_is_frozen(void **state)
+{
+#define INSTANCE(conditions) "{\"status\":{\"conditions\":[" conditions "]}}"
+#define IS(type)             "{\"type\":\"" type "\",\"status\":\"True\"}"
+    static const struct {
+        const char *instance, *indication;
+        size_t hooks;
+    } rows[] = {
+        {NULL, "Stopped", 0},
+        {INSTANCE(""), "NoGuestAgent", 0},
+        {INSTANCE(IS("AgentConnected") "," IS("Paused")), "Paused", 0},
+        {INSTANCE(IS("AgentConnected")), "GuestAgent", 1},
+    };
+    dc_autojson json_t *snapshot =
+        parse("{\"metadata\":{\"uid\":\"u\"},\"spec\":{\"freezeTimeoutSeconds\":60,\"source\":{"
+              "\"kind\":\"VirtualMachine\",\"name\":\"vm1\"}}}");
+    dc_autojson json_t *machine =
+        parse("{\"apiVersion\":\"kubevirt.io/"
+              "v1\",\"kind\":\"VirtualMachine\",\"metadata\":{\"name\":\"vm1\"},\"spec\":{}}");
+    dc_autojson json_t *claims = parse(
+        "[{\"metadata\":{\"name\":\"a\",\"annotations\":{\"cdi.kubevirt.io/x\":\"1\","
+        "\"cdi.kubevirt.io/storage.contentType\":\"kubevirt\"},\"ownerReferences\":[{\"kind\":"
+        "\"DataVolume\",\"name\":\"a\"}]},\"spec\":{},\"status\":{\"phase\":\"Bound\"}}]");
+    dc_autojson json_t *notes = parse("{\"cdi.kubevirt.io/storage.contentType\":\"kubevirt\","
+                                      "\"cdi.kubevirt.io/storage.populatedFor\":\"a\"}");
+    /* It runs in a pod with commands that do the same, for those who know nothing of machines. */
+    dc_autojson json_t *pods = parse(
+        "[{\"metadata\":{\"name\":\"virt-launcher\",\"annotations\":{\"kubevirt.io/domain\":"
+        "\"vm1\",\"pre.hook.backup.velero.io/"
+        "command\":\"virt-freezer\"}},\"spec\":{\"volumes\":[{"
+        "\"name\":\"v\",\"persistentVolumeClaim\":{\"claimName\":\"a\"}}]},\"status\":{"
+        "\"phase\":"
+        "\"Running\"}}]");
+    dc_autojson json_t *classes = parse("[" CLASS("x", "d", "") "]");
+    dc_autojson json_t *volumes = parse("{\"a\":{\"spec\":{\"csi\":{\"driver\":\"d\"}}}}");
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        dc_autojson json_t *instance = rows[i].instance ? parse(rows[i].instance) : NULL;
+        const struct dc_ws_findings f = {machine, claims,   pods, volumes,
+                                         classes, instance, NULL, NULL};
+        struct dc_ws_volumes found = {json_pack("[s]", "a"), json_array()};
+        struct dc_ws_refusal refusal;
+        dc_autojson json_t *status = dc_ws_begin(snapshot, &found, &f, NOW, &refusal);
+        const json_t *said = json_object_get(status, "sourceIndications");
+        const json_t *volume = json_array_get(json_object_get(status, "volumes"), 0);
+
+        dc_ws_volumes_done(&found);
+        assert_int_equal(json_array_size(said), 1);
+        assert_non_null(dc_json_find(said, "indication", rows[i].indication));
+        assert_int_equal(json_array_size(json_object_get(status, "preHooks")), rows[i].hooks);
+        assert_int_equal(json_array_size(json_object_get(status, "postHooks")), rows[i].hooks);
+        assert_true(json_equal(dc_json_at(volume, "claim.metadata.annotations"), notes));
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(how_a_machine_is_frozen),
+        cmocka_unit_test(refusals_say_what_to_do),
+        cmocka_unit_test(too_many_are_refused),
+        cmocka_unit_test(the_record_is_complete),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

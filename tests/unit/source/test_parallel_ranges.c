@@ -1,0 +1,345 @@
+// SPDX-License-Identifier: Apache-2.0
+/*
+ * unit/source/test_parallel_ranges.c - parts in place of a stream, and what servers do to them.
+ *
+ * The width is given, so nothing depends on a rate. A stream that stalls cannot end the download:
+ * parts have to take over.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/num.h"
+#include "base/time/clock.h"
+#include "lib/http_server.h"
+#include "source/http/parallel_ranges.h"
+#include "unit/source/source_fixture.h"
+
+enum { BYTES = 1500001, PART = 50000, WIDTH = 4, STREAMED = 100000 };
+#define V1 "\"v1\""
+
+static char body[BYTES], other_body[BYTES];
+#define WHOLE  .body = body, .len = BYTES, .etag = V1
+#define STALLS WHOLE, .stall = true, .stall_after = STREAMED
+
+struct scene {
+    struct t_server *server;
+    struct t_pull t;
+    struct dc_source_ahead ahead;
+    struct dc_memory_account account;
+    uint64_t covered, peak;
+};
+
+static int make_bodies(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < BYTES; i++)
+        body[i] = (char)(i * 31 + i / 251);
+    return 0;
+}
+
+static bool cover(struct dc_memory_account *account, uint64_t bytes)
+{
+    struct scene *s = dc_container_of(account, struct scene, account);
+
+    s->peak = DC_MAX(s->peak, bytes);
+    return bytes <= s->covered;
+}
+
+static void begin(struct scene *s, const struct t_reply *script, size_t n)
+{
+    *s = (struct scene){.server = t_server_start(script, n),
+                        .ahead = {.most = WIDTH + 1,
+                                  .part_bytes = PART,
+                                  .window_bytes = 6 * PART,
+                                  .account = &s->account,
+                                  .account_limit = UINT64_MAX,
+                                  .width = {.connections = WIDTH, .pause_ms = UINT64_MAX}},
+                        .account.covers = cover,
+                        .covered = UINT64_MAX};
+    t_pull_init(&s->t, BYTES);
+    s->t.spec =
+        (struct dc_source_spec){.kind = DC_SOURCE_HTTP, .url = t_server_url(s->server, "/x")};
+    s->t.options.ahead = &s->ahead;
+}
+
+static void pull_whole(struct scene *s)
+{
+    t_pull_open(&s->t);
+    t_pull_all(&s->t, DC_OK);
+    assert_int_equal(s->t.bytes, BYTES);
+    assert_memory_equal(s->t.out, body, BYTES);
+}
+
+static void end(struct scene *s)
+{
+    t_pull_close(&s->t);
+    t_server_stop(s->server);
+    assert_int_equal(s->account.used, 0);
+    assert_int_equal(s->ahead.running, 0);
+    assert_null(s->ahead.user);
+}
+
+/* Requests for the rest of the file, which only a stream makes. */
+static unsigned count_later_streams(const struct scene *s)
+{
+    unsigned n = 0;
+
+    for (size_t i = 1; t_server_request(s->server, i); i++)
+        n += strstr(t_server_request(s->server, i), "-\r\n") != NULL;
+    return n;
+}
+
+static void parts_are_handed_on_in_order(void **state)
+{
+    static const struct t_reply others[] = {{WHOLE},
+                                            {WHOLE, .fragment = 997},
+                                            {WHOLE, .chunked = true},
+                                            {WHOLE, .part_max = 20001}};
+
+    (void)state;
+    for (size_t i = 0; i < 2 * DC_LEN(others); i++) {
+        const struct t_reply script[] = {{STALLS}, others[i / 2]};
+        struct scene s;
+
+        begin(&s, script, DC_LEN(script));
+        s.t.keep = i % 2;
+        s.t.options.keeps = i % 2 * 3;
+        pull_whole(&s);
+        assert_true(t_server_requests(s.server) > (BYTES - STREAMED) / PART);
+        for (size_t k = 1; t_server_request(s.server, k); k++)
+            assert_non_null(strstr(t_server_request(s.server, k), "If-Range: " V1));
+        assert_int_equal(s.t.src->retries, 0);
+        /* Some of the oldest part may be delivered by the time that the last one is requested. */
+        assert_in_range(s.peak, (WIDTH - 1) * PART + 1, s.ahead.window_bytes);
+        end(&s);
+    }
+}
+
+/* It costs neither the other parts nor the width. */
+static void a_bad_part_is_asked_again(void **state)
+{
+    static const struct t_reply bad[] = {{WHOLE, .cut = true, .cut_after = 777},
+                                         {.status = 500},
+                                         {WHOLE, .stall = true, .stall_after = 777}};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(bad); i++) {
+        const struct t_reply script[] = {{STALLS}, {WHOLE}, {WHOLE}, {WHOLE},
+                                         {WHOLE},  bad[i],  {WHOLE}};
+        struct scene s;
+
+        begin(&s, script, DC_LEN(script));
+        pull_whole(&s);
+        assert_int_equal(count_later_streams(&s), 0);
+        assert_int_equal(s.ahead.width.connections, WIDTH);
+        end(&s);
+    }
+}
+
+static void too_many_requests_are_obeyed(void **state)
+{
+    const struct t_reply script[] = {
+        {STALLS}, {WHOLE}, {WHOLE},
+        {WHOLE},  {WHOLE}, {WHOLE},
+        {WHOLE},  {WHOLE}, {.status = 429, .headers = "Retry-After: 1\r\n"},
+        {WHOLE}};
+    const uint64_t begun_ms = dc_clock_ms();
+    struct scene s;
+
+    (void)state;
+    begin(&s, script, DC_LEN(script));
+    pull_whole(&s);
+    assert_true(dc_clock_ms() - begun_ms >= 1000);
+    assert_true(s.ahead.width.connections <= WIDTH / 2);
+    assert_int_equal(count_later_streams(&s), 0);
+    end(&s);
+}
+
+/* Whatever parts get, the one stream has all that it takes, and nothing of theirs is taken. */
+static void the_stream_outlasts_bad_ranges(void **state)
+{
+#define OTHER .body = other_body, .len = BYTES
+    static const struct t_reply others[] = {
+        {OTHER, .etag = V1, .ignore_range = true},
+        {OTHER, .etag = V1, .wrong_range = 1},
+        {OTHER, .etag = V1, .wrong_total = 1},
+        {OTHER, .etag = "\"v2\"", .deaf = true},
+        {OTHER, .deaf = true},
+        {.status = 403},
+        {.status = 503},
+        {.silent = true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(others); i++) {
+        const struct t_reply script[] = {{WHOLE, .fragment = 16384, .pace_ms = 2}, others[i]};
+        struct scene s;
+
+        begin(&s, script, DC_LEN(script));
+        pull_whole(&s);
+        assert_int_equal(count_later_streams(&s), 0);
+        assert_int_equal(s.t.src->retries, 0);
+        end(&s);
+    }
+}
+
+static void a_new_version_is_not_mixed_in(void **state)
+{
+    const struct t_reply script[] = {
+        {STALLS}, {WHOLE}, {WHOLE},
+        {WHOLE},  {WHOLE}, {WHOLE},
+        {WHOLE},  {WHOLE}, {OTHER, .etag = "\"v2\"", .deaf = true}};
+    struct scene s;
+
+    (void)state;
+    begin(&s, script, DC_LEN(script));
+    s.t.options.stall_timeout_s = 1; /* the standby is tried, and is silent */
+    t_pull_open(&s.t);
+    t_pull_all(&s.t, DC_CHANGED);
+    assert_memory_equal(s.t.out, body, s.t.bytes);
+    assert_int_equal(s.ahead.width.connections, 1);
+    end(&s);
+}
+
+/* As a signed link or a token does, after a long time. */
+static void an_expired_login_keeps_the_width(void **state)
+{
+    enum { GOOD = 24 };
+    struct t_reply script[GOOD + 2];
+    struct scene s;
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(script); i++)
+        script[i] = (struct t_reply){WHOLE};
+    script[0] = (struct t_reply){STALLS};
+    script[GOOD] = (struct t_reply){.status = 403};
+    begin(&s, script, DC_LEN(script));
+    pull_whole(&s);
+    assert_int_equal(count_later_streams(&s), 1);
+    assert_int_equal(s.ahead.width.connections, WIDTH);
+    end(&s);
+}
+
+static void parts_take_only_memory_that_is_free(void **state)
+{
+    const struct t_reply stalls[] = {{STALLS}, {WHOLE}}, flows = {WHOLE};
+    struct scene s;
+
+    (void)state;
+    begin(&s, stalls, DC_LEN(stalls));
+    s.ahead.account_limit = 2 * PART;
+    pull_whole(&s);
+    assert_int_equal(s.peak, 2 * PART);
+    end(&s);
+
+    begin(&s, &flows, 1);
+    s.covered = 0;
+    pull_whole(&s);
+    assert_int_equal(t_server_requests(s.server), 1);
+    end(&s);
+}
+
+static void pull_until_in_parts(struct scene *s)
+{
+    t_pull_open(&s->t);
+    while (s->t.bytes < STREAMED + 2 * PART)
+        assert_int_equal(t_pull_one(&s->t), DC_PULL_SPAN);
+    assert_non_null(s->ahead.user);
+}
+
+static void a_seek_or_the_end_drops_all_parts(void **state)
+{
+    const struct t_reply script[] = {{STALLS}, {WHOLE}};
+    struct scene s;
+
+    (void)state;
+    begin(&s, script, DC_LEN(script));
+    pull_until_in_parts(&s);
+    t_pull_seek(&s.t, 700001, 500000);
+    assert_int_equal(s.account.used, 0);
+    t_pull_all(&s.t, DC_OK);
+    assert_int_equal(s.t.bytes, 500000);
+    assert_memory_equal(s.t.out + 700001, body + 700001, 500000);
+    end(&s);
+
+    begin(&s, script, DC_LEN(script));
+    pull_until_in_parts(&s);
+    end(&s);
+}
+
+/* An agent lowers it when other fills begin. */
+static void a_share_of_one_is_one_stream(void **state)
+{
+    const struct t_reply script[] = {{STALLS}, {WHOLE}};
+    struct scene s;
+
+    (void)state;
+    begin(&s, script, DC_LEN(script));
+    s.t.options.buffer_bytes = 0; /* the rest of the file must not fit */
+    pull_until_in_parts(&s);
+    s.ahead.most = 1;
+    for (int i = 0; i < 10000 && s.ahead.running > 0; i++)
+        assert_int_equal(dc_loop_step(s.t.loop, 100, &s.t.err), 0);
+    t_pull_all(&s.t, DC_OK);
+    assert_memory_equal(s.t.out, body, BYTES);
+    assert_int_equal(count_later_streams(&s), 1);
+    end(&s);
+}
+
+/* The first response is silent, and the link expires: only a replaced standby can finish. */
+static void the_standby_is_replaced_in_time(void **state)
+{
+    enum { GOOD = 24 };
+    struct t_reply script[GOOD + 1];
+    struct scene s;
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(script); i++)
+        script[i] = (struct t_reply){WHOLE};
+    script[0] = (struct t_reply){STALLS};
+    script[GOOD] = (struct t_reply){.status = 403};
+    begin(&s, script, DC_LEN(script));
+    s.t.options.buffer_bytes = 0; /* the rest of the file must not fit */
+    s.t.options.standby_ms = 20;
+    pull_until_in_parts(&s);
+    for (int i = 0; i < 6000 && t_server_requests(s.server) <= GOOD; i++)
+        assert_int_equal(dc_loop_step(s.t.loop, 10, &s.t.err), 0);
+    assert_true(t_server_requests(s.server) > GOOD);
+    t_pull_all(&s.t, DC_OK);
+    assert_memory_equal(s.t.out, body, BYTES);
+    end(&s);
+}
+
+/* A cache without the file accepts the range, and then downloads all that comes before it. */
+static void no_part_precedes_the_range_test(void **state)
+{
+    const struct t_reply script[] = {{WHOLE, .fragment = 16384, .pace_ms = 2},
+                                     {WHOLE, .stall = true}};
+    struct scene s;
+
+    (void)state;
+    begin(&s, script, DC_LEN(script));
+    s.t.options.ranges = DC_RANGES_TESTED;
+    pull_whole(&s);
+    assert_int_equal(t_server_requests(s.server), 2);
+    assert_non_null(strstr(t_server_request(s.server, 1), "Range: bytes=1500000-1500000\r\n"));
+    end(&s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(parts_are_handed_on_in_order),
+        cmocka_unit_test(a_bad_part_is_asked_again),
+        cmocka_unit_test(too_many_requests_are_obeyed),
+        cmocka_unit_test(the_stream_outlasts_bad_ranges),
+        cmocka_unit_test(a_new_version_is_not_mixed_in),
+        cmocka_unit_test(an_expired_login_keeps_the_width),
+        cmocka_unit_test(parts_take_only_memory_that_is_free),
+        cmocka_unit_test(a_seek_or_the_end_drops_all_parts),
+        cmocka_unit_test(the_standby_is_replaced_in_time),
+        cmocka_unit_test(no_part_precedes_the_range_test),
+        cmocka_unit_test(a_share_of_one_is_one_stream),
+    };
+    return cmocka_run_group_tests(tests, make_bodies, NULL);
+}

@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+/* unit/source/test_source_connection_tuner.c - the connections of a download, on calculated networks. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "source/http/connection_tuner.h"
+
+enum { SAMPLE_MS = 20, MOST = 32 };
+#define MB UINT64_C(1000000)
+
+struct network {
+    uint64_t each, link; /* bytes per second */
+    uint64_t wait_ms;    /* for the first byte of a part, which then takes a second */
+    bool is_blocked;
+};
+
+struct download {
+    struct ahead_width width;
+    unsigned widest;
+    uint64_t parallel_ms;
+};
+
+/* All connections on the link get the same share of it. */
+static void take_sample(struct download *d, const struct network *n, unsigned on_link)
+{
+    const unsigned connections = d->width.connections;
+    const uint64_t receiving_ms =
+        connections == 1 ? SAMPLE_MS
+                         : UINT64_C(1000) * SAMPLE_MS * connections / (1000 + n->wait_ms);
+    const struct ahead_sample sample = {.ms = SAMPLE_MS,
+                                        .bytes = DC_MIN(n->each, n->link / on_link) *
+                                                 receiving_ms / 1000,
+                                        .receiving_ms = receiving_ms,
+                                        .blocked_ms = n->is_blocked ? SAMPLE_MS : 0,
+                                        .parts = 1};
+
+    ahead_width_update(&d->width, &sample, connections, MOST);
+    d->widest = DC_MAX(d->widest, d->width.connections);
+    d->parallel_ms += connections > 1 ? SAMPLE_MS : 0;
+}
+
+static unsigned run_for(struct download *d, struct network n, unsigned seconds)
+{
+    for (unsigned ms = 0; ms < seconds * 1000; ms += SAMPLE_MS)
+        take_sample(d, &n, d->width.connections);
+    return d->width.connections;
+}
+
+static const struct network throttled = {5 * MB, 1000 * MB, 30, false};
+static const struct network full_link = {1000 * MB, 12 * MB, 30, false};
+
+static void settles_where_more_gain_nothing(void **state)
+{
+    const struct {
+        struct network network;
+        unsigned settled, widest;
+    } rows[] = {
+        {throttled, 32, 32},
+        {full_link, 1, 4},
+        {{5 * MB, 30 * MB, 30, false}, 7, 8},
+        {{90 * MB, 118 * MB, 30, false}, 2, 4},
+        {{5 * MB, 1000 * MB, 30, true}, 1, 1},
+        {{900 * MB, 9000 * MB, 1, false}, 1, 1},
+        {{2000, 1000 * MB, 30, false}, 1, 1},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(rows); i++) {
+        struct download d = {.width.connections = 1};
+
+        if (run_for(&d, rows[i].network, 5) != rows[i].settled || d.widest != rows[i].widest)
+            fail_msg("row %zu: %u connections, and %u at most", i, d.width.connections,
+                     d.widest);
+    }
+}
+
+static void connections_are_closed_when_the_gain_ends(void **state)
+{
+    const struct network later[] = {{5 * MB, 5 * MB, 30, false},
+                                    {5 * MB, 1000 * MB, 60000, false}};
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(later); i++) {
+        struct download d = {.width.connections = 1};
+
+        assert_int_equal(run_for(&d, throttled, 5), MOST);
+        assert_int_equal(run_for(&d, later[i], 3), 1);
+    }
+}
+
+/* The stream was slow only when it was measured, so each connection seems to keep its rate. */
+static void fewer_connections_are_tried(void **state)
+{
+    struct download d = {.width.connections = 1};
+
+    (void)state;
+    assert_int_equal(run_for(&d, throttled, 5), MOST);
+    assert_int_equal(run_for(&d, (struct network){1000 * MB, 160 * MB, 30, false}, 22), 1);
+}
+
+static void trials_without_a_gain_become_rare(void **state)
+{
+    struct download d = {.width.connections = 1};
+
+    (void)state;
+    run_for(&d, full_link, 3600);
+    assert_in_range(d.parallel_ms, 5000, 36000);
+    run_for(&d, throttled, 600);
+    assert_int_equal(d.widest, MOST);
+}
+
+/* They begin one after the other, so that each trial gains at the cost of the others. */
+static void neighbours_do_not_escalate(void **state)
+{
+    enum { DOWNLOADS = 20 };
+    struct download all[DOWNLOADS];
+    unsigned most = 0;
+
+    (void)state;
+    for (size_t i = 0; i < DOWNLOADS; i++)
+        all[i] = (struct download){.width.connections = 1};
+    for (unsigned ms = 0; ms < 3600000; ms += SAMPLE_MS) {
+        const unsigned begun = DC_MIN(ms / 1700 + 1, (unsigned)DOWNLOADS);
+        unsigned on_link = 0;
+
+        for (unsigned i = 0; i < begun; i++)
+            on_link += all[i].width.connections;
+        for (unsigned i = 0; i < begun; i++)
+            take_sample(&all[i], &full_link, on_link);
+        most = DC_MAX(most, on_link);
+    }
+    assert_in_range(most, DOWNLOADS, 4 * DOWNLOADS);
+}
+
+/* A stream that was paused for the tables of an image resumes with what the socket has buffered. */
+static void a_burst_is_not_the_rate_of_the_stream(void **state)
+{
+    struct download d = {.width.connections = 1};
+
+    (void)state;
+    take_sample(&d, &(struct network){300 * MB, 1000 * MB, 30, false}, 1);
+    assert_int_equal(run_for(&d, throttled, 5), MOST);
+}
+
+/* Parts in TCP's slow start gain nothing either, but they leave the stream its rate. */
+static void a_trial_that_slows_the_stream_ends_at_once(void **state)
+{
+    const struct ahead_sample alone = {.ms = 1000, .bytes = MB, .receiving_ms = 1000};
+
+    (void)state;
+    for (unsigned is_slowed = 0; is_slowed < 2; is_slowed++) {
+        const struct ahead_sample beside = {.ms = 1000,
+                                            .bytes = MB,
+                                            .receiving_ms = 4000,
+                                            .stream_ms = 1000,
+                                            .stream_bytes = is_slowed ? MB / 4 : MB};
+        struct ahead_width width = {.connections = 1};
+
+        ahead_width_update(&width, &alone, 1, MOST);
+        ahead_width_update(&width, &alone, 1, MOST);
+        assert_int_equal(width.connections, 4);
+        ahead_width_update(&width, &beside, 4, MOST);
+        assert_int_equal(width.connections, is_slowed ? 1 : 4);
+    }
+}
+
+/* As when SHA-256 is the limit: the window is full, and little arrives until it has room again. */
+static void a_slow_receiver_is_judged_over_seconds(void **state)
+{
+    const struct network held_up = {5 * MB, 5 * MB, 30, true};
+    struct download d = {.width.connections = 1};
+
+    (void)state;
+    assert_int_equal(run_for(&d, throttled, 5), MOST);
+    assert_true(run_for(&d, held_up, 3) > 1);
+    assert_int_equal(run_for(&d, held_up, 10), 1);
+}
+
+static void refusals_are_obeyed(void **state)
+{
+    struct download d = {.width.connections = 1};
+
+    (void)state;
+    run_for(&d, throttled, 5);
+    ahead_width_halve(&d.width);
+    assert_int_equal(run_for(&d, throttled, 10), MOST / 2);
+    assert_int_equal(run_for(&d, throttled, 120), MOST);
+    ahead_width_end(&d.width);
+    assert_int_equal(run_for(&d, throttled, 3600), 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(settles_where_more_gain_nothing),
+        cmocka_unit_test(connections_are_closed_when_the_gain_ends),
+        cmocka_unit_test(fewer_connections_are_tried),
+        cmocka_unit_test(trials_without_a_gain_become_rare),
+        cmocka_unit_test(neighbours_do_not_escalate),
+        cmocka_unit_test(a_burst_is_not_the_rate_of_the_stream),
+        cmocka_unit_test(a_trial_that_slows_the_stream_ends_at_once),
+        cmocka_unit_test(a_slow_receiver_is_judged_over_seconds),
+        cmocka_unit_test(refusals_are_obeyed),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,415 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_http_server.c - the HTTP server: what it answers, what it refuses, what it does not wait for. */
+#include <arpa/inet.h>
+#include <errno.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "base/time/clock.h"
+#include "lib/skip.h"
+#include "web/http_server.h"
+
+/* The clock of the server is moved on: nobody waits 10 s. */
+uint64_t __real_dc_clock_ns(void);
+uint64_t __wrap_dc_clock_ns(void);
+static _Atomic uint64_t ahead_ns;
+
+uint64_t __wrap_dc_clock_ns(void)
+{
+    return __real_dc_clock_ns() + ahead_ns;
+}
+
+int __real_socket(int family, int type, int protocol);
+int __wrap_socket(int family, int type, int protocol);
+static bool lacks_ipv6;
+
+int __wrap_socket(int family, int type, int protocol)
+{
+    if (family != AF_INET6 || !lacks_ipv6)
+        return __real_socket(family, type, protocol);
+    errno = EAFNOSUPPORT;
+    return -1;
+}
+
+static int say_hello(void *arg, struct dc_buf *ret, struct dc_err *err)
+{
+    (void)err;
+    dc_buf_adds(ret, arg);
+    return 200;
+}
+
+static int say_not_ready(void *arg, struct dc_buf *ret, struct dc_err *err)
+{
+    (void)arg, (void)err;
+    dc_buf_adds(ret, "still starting\n");
+    return 503;
+}
+
+static int break_down(void *arg, struct dc_buf *ret, struct dc_err *err)
+{
+    (void)arg;
+    dc_buf_adds(ret, "half an answer");
+    return dc_fail(err, DC_INTERNAL, 0, "it is broken");
+}
+
+static int say_too_much(void *arg, struct dc_buf *ret, struct dc_err *err)
+{
+    static char much[DC_WEB_BODY_MAX];
+
+    (void)arg, (void)err;
+    dc_buf_add(ret, much, sizeof much);
+    dc_buf_adds(ret, "x");
+    return 200;
+}
+
+static int say_nothing(void *arg, struct dc_buf *ret, struct dc_err *err)
+{
+    (void)arg, (void)ret, (void)err;
+    return 204;
+}
+
+static struct {
+    _Atomic bool in, go;
+} slow;
+
+static int say_late(void *arg, struct dc_buf *ret, struct dc_err *err)
+{
+    slow.in = true;
+    while (!slow.go)
+        nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
+    return say_hello(arg, ret, err);
+}
+
+static char hello[] = "hello\n";
+static const struct dc_web_route routes[] = {
+    {"/hello", "a greeting", "text/x-hello", say_hello, hello, false},
+    {"/readyz", "not now", NULL, say_not_ready, NULL, false},
+    {"/broken", "never", NULL, break_down, NULL, false},
+    {"/much", "too much", NULL, say_too_much, NULL, false},
+    {"/late", "a greeting in a while", NULL, say_late, hello, true},
+    {"/nothing", "nothing", NULL, say_nothing, NULL, false},
+    {0},
+};
+
+static struct dc_web *serve(const char *endpoint)
+{
+    struct dc_web *web = NULL;
+    struct dc_err err = {0};
+
+    if (dc_web_start(endpoint, routes, &web, &err) != 0)
+        fail_msg("%s", err.msg);
+    return web;
+}
+
+static int visit(const struct dc_web *web)
+{
+    struct sockaddr_in to = {.sin_family = AF_INET,
+                             .sin_port = htons((uint16_t)dc_web_port(web)),
+                             .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    assert_true(fd >= 0);
+    assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof to), 0);
+    return fd;
+}
+
+static void say(int fd, const char *text)
+{
+    (void)!send(fd, text, strlen(text), MSG_NOSIGNAL); /* it may be closed already */
+}
+
+/* Until the server closes, which must be within 5 s. */
+static size_t hear(int fd, char *ret, size_t size)
+{
+    size_t len = 0;
+    ssize_t n = 1;
+
+    while (n > 0 && len < size - 1) {
+        struct pollfd p = {.fd = fd, .events = POLLIN};
+
+        assert_int_equal(poll(&p, 1, 5000), 1);
+        n = recv(fd, ret + len, size - 1 - len, 0);
+        len += n > 0 ? (size_t)n : 0;
+    }
+    ret[len] = '\0';
+    close(fd);
+    return len;
+}
+
+static const char *ask(const struct dc_web *web, const char *request, char *ret, size_t size)
+{
+    int fd = visit(web);
+
+    say(fd, request);
+    (void)hear(fd, ret, size);
+    return ret;
+}
+
+/* Let deadlines pass until fd is closed. More than once: the server may not have seen it before. */
+static void pass_deadline(const struct dc_web *web, int fd)
+{
+    struct pollfd p = {.fd = fd, .events = POLLIN};
+    char got[1024];
+
+    for (int i = 0; i < 50; i++) {
+        ahead_ns += 11 * DC_NS_PER_S;
+        ask(web, "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n", got, sizeof got); /* wakes it */
+        if (poll(&p, 1, 20) == 1)
+            return;
+    }
+    fail_msg("a connection is kept for ever");
+}
+
+static void answers(void **state)
+{
+    static const struct {
+        const char *request, *status, *has, *end;
+    } cases[] = {
+        {"GET /hello HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP/1.1 200 ",
+         "\r\nContent-Type: text/x-hello\r\n", "\r\n\r\nhello\n"},
+        {"GET /hello?x=y&z HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP/1.1 200 ", "",
+         "\r\n\r\nhello\n"},
+        {"GET /hello HTTP/1.0\r\n\r\n", "HTTP/1.", " 200 ", "\r\n\r\nhello\n"},
+        {"HEAD /hello HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP/1.1 200 ",
+         "\r\nContent-Length: 6\r\n", "\r\n\r\n"},
+        {"GET /hello HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP/1.1 200 ", "\r\nConnection: close\r\n",
+         "hello\n"},
+        {"GET /readyz HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP/1.1 503 ",
+         "\r\nContent-Type: text/plain; charset=utf-8\r\n", "\r\n\r\nstill starting\n"},
+        {"GET /broken HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP/1.1 500 ", "",
+         "\r\n\r\nit is broken\n"},
+        {"GET /much HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP/1.1 500 ", "/much: no memory, or above",
+         " bytes\n"},
+        {"GET /nothing HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP/1.1 204 ", "", "\r\n\r\n"},
+        {"GET / HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP/1.1 404 ", "\n/hello       a greeting\n",
+         "nothing\n"},
+        {"GET /hello/ HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP/1.1 404 ", "", "nothing\n"},
+        {"GET /../hello HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP/1.1 404 ", "", "nothing\n"},
+        {"DELETE /hello HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP/1.1 405 ",
+         "\r\nAllow: GET, HEAD\r\n", "does.\n"},
+        {"POST /hello HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nabcde", "HTTP/1.1 405 ",
+         "\r\nAllow: GET, HEAD\r\n", "does.\n"},
+        {"PUT /hello HTTP/1.1\r\nHost: x\r\nContent-Length: 999999999999\r\n\r\n",
+         "HTTP/1.1 405 ", "\r\nAllow: GET, HEAD\r\n", "does.\n"},
+        {"get /hello HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP/1.1 405 ", "", "does.\n"},
+        /* One answer a connection, whatever else comes. */
+        {"GET /hello HTTP/1.1\r\nHost: x\r\n\r\nGET /readyz HTTP/1.1\r\nHost: x\r\n\r\n",
+         "HTTP/1.1 200 ", "", "\r\n\r\nhello\n"},
+    };
+    struct dc_web *web = serve("127.0.0.1:0");
+
+    (void)state;
+    assert_true(dc_web_port(web) > 0);
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        char got[8192];
+
+        ask(web, cases[i].request, got, sizeof got);
+        size_t len = strlen(got), end = strlen(cases[i].end);
+        if (strncmp(got, cases[i].status, strlen(cases[i].status)) != 0 ||
+            !strstr(got, cases[i].has) || len < end ||
+            strcmp(got + len - end, cases[i].end) != 0)
+            fail_msg("%s\nis answered\n%s", cases[i].request, got);
+    }
+    dc_web_stop(web);
+}
+
+/* What is no HTTP, or too much or too little of it, is answered with an error or cut off in time. */
+static void nonsense(void **state)
+{
+    static char huge[200000];
+    static const char *const cases[] = {
+        "",
+        "\r\n\r\n\r\n\r\n",
+        "GET\r\n\r\n",
+        "\x16\x03\x01\x02",
+        "GET /hello HTTP/9.9\r\n\r\n",
+        "GET /hel",
+        huge,
+    };
+    struct dc_web *web = serve("127.0.0.1:0");
+    char got[8192];
+
+    (void)state;
+    memset(huge, 'x', sizeof huge - 1);
+    memcpy(huge, "GET /hello HTTP/1.1\r\nHost: ", 27);
+    for (size_t i = 0; i < 6 * DC_LEN(cases); i++) { /* often: none keeps its place */
+        int fd = visit(web);
+
+        say(fd, cases[i % DC_LEN(cases)]);
+        shutdown(fd, SHUT_WR);
+        pass_deadline(web, fd);
+        (void)hear(fd, got, sizeof got);
+        assert_null(strstr(got, " 200 "));
+        ask(web, "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n", got, sizeof got);
+        assert_non_null(strstr(got, "hello\n"));
+    }
+    dc_web_stop(web);
+}
+
+/* Eight from one address; the ninth is turned away and not the server held up. */
+static void crowd(void **state)
+{
+    struct dc_web *web = serve("127.0.0.1:0");
+    char got[1024];
+    int fd[8];
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(fd); i++) {
+        fd[i] = visit(web);
+        say(fd[i], "GET /he");
+    }
+    assert_int_equal(hear(visit(web), got, sizeof got), 0);
+    say(fd[0], "llo HTTP/1.1\r\nHost: x\r\n\r\n");
+    (void)hear(fd[0], got, sizeof got);
+    assert_non_null(strstr(got, "hello\n"));
+    assert_non_null(
+        strstr(ask(web, "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n", got, sizeof got), "hello\n"));
+    dc_web_stop(web); /* with seven that have not asked yet */
+    for (size_t i = 1; i < DC_LEN(fd); i++)
+        (void)hear(fd[i], got, sizeof got);
+}
+
+static void tricklers(void **state)
+{
+    struct dc_web *web = serve("127.0.0.1:0");
+    int fd = visit(web);
+    char got[1024];
+
+    (void)state;
+    say(fd, "GET /hello HT");
+    nanosleep(&(struct timespec){.tv_nsec = 50000000}, NULL);
+    say(fd, "T"); /* no byte buys time */
+    pass_deadline(web, fd);
+    assert_int_equal(hear(fd, got, sizeof got), 0);
+    dc_web_stop(web);
+}
+
+/* Nobody waits behind an answer that has to wait, not even the end. */
+static void slow_answers(void **state)
+{
+    static const char request[] = "GET /late HTTP/1.1\r\nHost: x\r\n\r\n";
+    struct dc_web *web = serve("127.0.0.1:0");
+    char got[1024];
+
+    (void)state;
+    for (int round = 0; round < 2; round++) {
+        slow.in = slow.go = false;
+        int first = visit(web), second = visit(web);
+        say(first, request);
+        while (!slow.in)
+            nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
+        say(second, request);
+        ask(web, "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n", got, sizeof got);
+        assert_non_null(strstr(got, "hello\n"));
+        slow.go = true;
+        if (round == 1)
+            dc_web_stop(web); /* whether they are answered or not */
+        (void)hear(first, got, sizeof got);
+        assert_true(round == 1 || strstr(got, "\r\n\r\nhello\n"));
+        (void)hear(second, got, sizeof got);
+        assert_true(round == 1 || strstr(got, "\r\n\r\nhello\n"));
+    }
+}
+
+static void endpoints(void **state)
+{
+    static const struct {
+        const char *endpoint;
+        enum dc_err_kind kind;
+        const char *text;
+    } cases[] = {
+        {"", DC_BAD_INPUT, "no port"},
+        {"9808", DC_BAD_INPUT, "no port"},
+        {"127.0.0.1:", DC_BAD_INPUT, "no port"},
+        {"127.0.0.1:65536", DC_BAD_INPUT, "no port"},
+        {"127.0.0.1:-1", DC_BAD_INPUT, "no port"},
+        {":9808", DC_BAD_INPUT, "no address"},
+        {"localhost:9808", DC_BAD_INPUT, "numeric address, such as 127.0.0.1:9808"},
+        {"::1:9808", DC_BAD_INPUT, "no address"},
+        {"[]:9808", DC_BAD_INPUT, "no address"},
+        {"[127.0.0.1]:9808", DC_BAD_INPUT, "no address"},
+        {"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa:1", DC_BAD_INPUT,
+         "no address"},
+        {"192.0.2.1:0", DC_BAD_INPUT, "choose an address of this machine"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        struct dc_web *web = NULL;
+        struct dc_err err = {0};
+
+        assert_int_equal(dc_web_start(cases[i].endpoint, routes, &web, &err), -1);
+        assert_int_equal(err.kind, cases[i].kind);
+        if (!strstr(err.msg, cases[i].text))
+            fail_msg("%s", err.msg);
+        assert_null(web);
+    }
+    dc_web_stop(NULL);
+}
+
+static void taken(void **state)
+{
+    struct dc_web *web = serve("127.0.0.1:0"), *other = NULL;
+    struct dc_err err = {0};
+    char endpoint[32];
+
+    (void)state;
+    snprintf(endpoint, sizeof endpoint, "127.0.0.1:%d", dc_web_port(web));
+    assert_int_equal(dc_web_start(endpoint, routes, &other, &err), -1);
+    assert_int_equal(err.kind, DC_BUSY);
+    assert_non_null(strstr(err.msg, "choose another port"));
+    dc_web_stop(web);
+    dc_web_stop(serve(endpoint)); /* and is free again at once */
+}
+
+static void both_versions(void **state)
+{
+    int probe = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    char got[1024];
+
+    (void)state;
+    if (probe < 0)
+        skip_as_not_applicable("there is no IPv6 loopback address");
+    close(probe);
+    struct dc_web *web = serve("[::]:0");
+    ask(web, "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n", got, sizeof got); /* over IPv4 */
+    assert_non_null(strstr(got, "hello\n"));
+    dc_web_stop(web);
+}
+
+static void without_ipv6(void **state)
+{
+    char got[1024];
+
+    (void)state;
+    lacks_ipv6 = true;
+    struct dc_web *web = serve("[::]:0");
+    lacks_ipv6 = false;
+    ask(web, "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n", got, sizeof got);
+    assert_non_null(strstr(got, "hello\n"));
+    dc_web_stop(web);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(answers),       cmocka_unit_test(nonsense),
+        cmocka_unit_test(crowd),         cmocka_unit_test(tricklers),
+        cmocka_unit_test(endpoints),     cmocka_unit_test(taken),
+        cmocka_unit_test(both_versions), cmocka_unit_test(slow_answers),
+        cmocka_unit_test(without_ipv6),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+/* test_web_prometheus_text.c - names, hostile label values and exact numbers of the text format. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "base/num.h"
+#include "web/prometheus_text.h"
+
+static void names(void **state)
+{
+    static const struct {
+        const char *name;
+        bool metric, label;
+    } cases[] = {
+        {"decant_node_fills", true, true},
+        {"a:b", true, false},
+        {"_x9", true, true},
+        {"9x", false, false},
+        {"", false, false},
+        {"a b", false, false},
+        {"a-b", false, false},
+        {"a\n", false, false},
+        {"gr\xc3\xb6\xc3\x9f"
+         "e",
+         false, false},
+        {"le", true, false},
+        {"quantile", true, false},
+        {"__name__", true, false},
+        {"_le", true, true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        assert_int_equal(dc_text_metric_ok(cases[i].name), cases[i].metric);
+        assert_int_equal(dc_text_label_ok(cases[i].name), cases[i].label);
+    }
+}
+
+#define NO "\xef\xbf\xbd" /* U+FFFD */
+
+static void values(void **state)
+{
+    static const struct {
+        const char *given, *want;
+    } cases[] = {
+        {"plain", "plain"},
+        {NULL, ""},
+        {"", ""},
+        {"a\nb\"c\\d", "a\nb\"c\\d"},
+        {"a\rb\tc\x01\x7f", "a" NO "b" NO "c" NO NO},
+        {"gr\xc3\xb6\xc3\x9f", "gr\xc3\xb6\xc3\x9f"},
+        {"\xe2\x82\xac \xf0\x9f\x98\x80", "\xe2\x82\xac \xf0\x9f\x98\x80"},
+        {"\xff\xfe", NO NO},
+        {"\x80x", NO "x"},
+        {"\xc3", NO},               /* cut off */
+        {"\xe2\x82", NO NO},        /* cut off */
+        {"\xc0\xaf", NO NO},        /* overlong "/" */
+        {"\xe0\x80\xaf", NO NO NO}, /* overlong */
+        {"\xed\xa0\x80", NO NO NO}, /* a surrogate */
+        {"\xf0\x80\x80\x80", NO NO NO NO},
+        {"\xf4\x90\x80\x80", NO NO NO NO}, /* beyond U+10FFFF */
+        {"\xf5\x80", NO NO},
+        {"\xc2\x85|\xc2\xa0", NO "|\xc2\xa0"}, /* a C1 control, and a space */
+    };
+    char got[DC_TEXT_VALUE_MAX + 1];
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        dc_text_value(cases[i].given, got);
+        assert_string_equal(got, cases[i].want);
+        char again[DC_TEXT_VALUE_MAX + 1];
+        dc_text_value(got, again); /* what is fit stays as it is */
+        assert_string_equal(again, got);
+    }
+}
+
+static void long_values(void **state)
+{
+    char given[1000], got[DC_TEXT_VALUE_MAX + 1];
+
+    (void)state;
+    memset(given, 'x', sizeof given);
+    given[sizeof given - 1] = '\0';
+    dc_text_value(given, got);
+    assert_int_equal(strlen(got), DC_TEXT_VALUE_MAX);
+    /* Not within a character: 2 + 83 * 3 is 251, and the next has three bytes. */
+    for (size_t i = 2; i + 3 < sizeof given; i += 3)
+        memcpy(given + i, "\xe2\x82\xac", 3);
+    dc_text_value(given, got);
+    assert_int_equal(strlen(got), 251);
+}
+
+static void escapes(void **state)
+{
+    dc_autobuf struct dc_buf b = DC_BUF(100);
+
+    (void)state;
+    dc_text_escape(&b, "a\\b\"c\nd", true);
+    assert_string_equal(b.data, "a\\\\b\\\"c\\nd");
+    dc_buf_reset(&b);
+    dc_text_escape(&b, "\\\"\n", false);
+    assert_string_equal(b.data, "\\\\\"\\n");
+}
+
+static void numbers(void **state)
+{
+    static const struct {
+        uint64_t n;
+        unsigned decimals;
+        const char *want;
+    } cases[] = {
+        {0, 0, "0"},
+        {0, 9, "0"},
+        {1, 9, "0.000000001"},
+        {1500000000, 9, "1.5"},
+        {1000000000, 9, "1"},
+        {100, 0, "100"},
+        {1050, 3, "1.05"},
+        {UINT64_MAX, 0, "18446744073709551615"},
+        {UINT64_MAX, 9, "18446744073.709551615"},
+        {(1ull << 53) + 1, 0, "9007199254740993"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < DC_LEN(cases); i++) {
+        dc_autobuf struct dc_buf b = DC_BUF(100);
+
+        dc_text_number(&b, cases[i].n, cases[i].decimals);
+        assert_string_equal(b.data, cases[i].want);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(names),   cmocka_unit_test(values),  cmocka_unit_test(long_values),
+        cmocka_unit_test(escapes), cmocka_unit_test(numbers),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
